@@ -5,19 +5,18 @@
 #include "cli/view/job_view.h"
 #include "sched/api/jobs.h"
 
-/* The director's answer gives that time in UTC. */
-static int print_expected_start(struct command_context *ctx, const char *job)
+#define EXPECTED_START_TIMEOUT_MS 2000 /* short, because the rest is useful without it */
+
+/* The explanation gives that time only in UTC. */
+static void print_expected_start(struct command_context *ctx, struct bytes job_request)
 {
 	AUTO_TABLE table = {0};
 	struct bytes body;
-	const int code = command_call_job(ctx, RPC_JOB, job, &body);
 
-	if (code != EXIT_OK)
-		return code;
-	if (table_decode(body, &table) != OK)
-		return fail_bad_response();
-	view_job_start(&ctx->screen, &table);
-	return EXIT_OK;
+	if (client_try(ctx->client, RPC_JOB, id_none, job_request, EXPECTED_START_TIMEOUT_MS,
+		       &body) == EXIT_OK &&
+	    table_decode(body, &table) == OK)
+		view_job_start(&ctx->screen, &table);
 }
 
 static int run_why(struct command_context *ctx)
@@ -31,7 +30,9 @@ static int run_why(struct command_context *ctx)
 	pages.arguments = buffer_bytes(&arguments);
 	const int code = command_show_pages(ctx, &pages, 1);
 
-	return code == EXIT_OK && command_screen(ctx) ? print_expected_start(ctx, job) : code;
+	if (code == EXIT_OK && command_screen(ctx))
+		print_expected_start(ctx, buffer_bytes(&arguments));
+	return code;
 }
 
 const struct command why_command = {

@@ -97,17 +97,21 @@ static void format_reason(struct view_row row, struct view_text *out)
 		view_add_cell(out, "", job_row_cell(row, JOB_COLUMN_REASON), row.screen);
 }
 
-static void format_expected_start(struct view_row row, struct view_text *out)
+static bool has_future_start(struct view_row row)
 {
 	const struct listing_cell start = job_row_cell(row, JOB_COLUMN_EXPECTED_START);
 
-	if (start.kind != CELL_TIME || start.number <= row.screen->now_us ||
-	    job_state_is_assigned(job_row_state(row)))
+	return start.kind == CELL_TIME && start.number > row.screen->now_us;
+}
+
+static void format_expected_start(struct view_row row, struct view_text *out)
+{
+	if (!has_future_start(row) || job_state_is_assigned(job_row_state(row)))
 		return;
 	if (job_row_cell(row, JOB_COLUMN_START_IS_ESTIMATE).number &&
 	    job_row_state(row) != JOB_SCHEDULED)
 		view_add(out, "", "probably");
-	view_add_cell(out, " ", start, row.screen);
+	view_add_cell(out, " ", job_row_cell(row, JOB_COLUMN_EXPECTED_START), row.screen);
 }
 
 static void format_elements(struct view_row row, struct view_text *out)
@@ -376,10 +380,19 @@ void view_job(const struct screen *screen, const struct job_view *job)
 
 void view_job_start(const struct screen *screen, const struct table *job)
 {
-	struct view_text start = {0}, line = {0};
+	const struct view_row row = {screen, job, 0};
+	struct view_text line = {0};
 
-	format_expected_start((struct view_row){screen, job, 0}, &start);
-	if (start.s[0])
-		view_add(&line, "", "It starts %s", start.s);
+	if (!has_future_start(row))
+		return;
+	const struct phrase wait = phrase_duration(
+		job_row_cell(row, JOB_COLUMN_EXPECTED_START).number - screen->now_us);
+
+	if (job_row_state(row) == JOB_SCHEDULED)
+		view_add(&line, "", "It joins the queue in %s", wait.s);
+	else if (is_array(row))
+		view_add(&line, "", "Its next element should start within %s", wait.s);
+	else
+		view_add(&line, "", "It should start within %s", wait.s);
 	view_print_paragraph(screen, &line);
 }
