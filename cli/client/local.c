@@ -60,7 +60,8 @@ static void init_buffers(struct client *c)
 	c->in_consumed = 0;
 }
 
-/* Whether what denies access is a user's own socket or directory, which group witan would not open. */
+/* Whether the socket or directory that denies access is a user's own, or is closed to its group.
+ * Joining group witan would not open it. */
 static bool is_private_to_user(const char *socket_path)
 {
 	const struct group *group = getgrnam("witan");
@@ -75,10 +76,12 @@ static bool is_private_to_user(const char *socket_path)
 			return false;
 		*slash = '\0';
 	}
+	if (!(st.st_mode & (S_ISDIR(st.st_mode) ? S_IXGRP : S_IWGRP)))
+		return true;
 	return st.st_uid != 0 && !(group && st.st_gid == group->gr_gid);
 }
 
-static const char *fix_denied(const char *socket_path)
+const char *client_fix_denied(const char *socket_path)
 {
 	if (strstr(socket_path, "/.local/state/witan/"))
 		return "an agent serves only the user who runs it; ask for a login, or start your "
@@ -114,7 +117,8 @@ int client_open(struct client *c, const struct config *config)
 	if (c->fd >= 0)
 		return EXIT_OK;
 	if (errno == EACCES || errno == EPERM) {
-		snprintf(c->error, sizeof(c->error), "permission denied: %s", fix_denied(tried));
+		snprintf(c->error, sizeof(c->error), "permission denied: %s",
+			 client_fix_denied(tried));
 		return c->error_code = EXIT_DENIED;
 	}
 	snprintf(c->error, sizeof(c->error),

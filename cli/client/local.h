@@ -81,6 +81,8 @@ void client_append_error(struct client *c, const char *text);
 /* Connect to the configured socket. If neither `socket` nor `data_dir` is set, also try the
  * installed scheduler's and worker's. Returns the exit code, with `error` set on failure. */
 MUST_USE int client_open(struct client *c, const struct config *config);
+/* The remedy that ends client_open()'s error when access to the socket is denied. */
+const char *client_fix_denied(const char *socket_path);
 /* Connect to `remote` if it is set, and otherwise like client_open(). */
 MUST_USE int client_connect(struct client *c, const struct config *config);
 /* Replace the connection with a new HTTPS client, and store its first response in `result`. Returns the

@@ -251,7 +251,8 @@ static void check_node(struct doctor *d)
 			finding_failed(f, "node", fix, "running, but not responding: %s",
 				       d->client.error);
 	} else if (code == EXIT_DENIED) {
-		const char *usual = finding_split_fix(d->client.error, fix_permission_denied());
+		const char *usual =
+			finding_split_fix(d->client.error, client_fix_denied(d->client.path));
 
 		finding_failed(f, "node", doctor_other_user_remedy(d, usual), "local socket: %s",
 			       d->client.error);
