@@ -391,8 +391,8 @@ void view_job_start(const struct screen *screen, const struct table *job)
 	if (job_row_state(row) == JOB_SCHEDULED)
 		view_add(&line, "", "It joins the queue in %s", wait.s);
 	else if (is_array(row))
-		view_add(&line, "", "Its next element should start within %s", wait.s);
+		view_add(&line, "", "Its next element should start in about %s", wait.s);
 	else
-		view_add(&line, "", "It should start within %s", wait.s);
+		view_add(&line, "", "It should start in about %s", wait.s);
 	view_print_paragraph(screen, &line);
 }
