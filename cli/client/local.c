@@ -60,38 +60,46 @@ static void init_buffers(struct client *c)
 	c->in_consumed = 0;
 }
 
-/* Whether the socket or directory that denies access is a user's own, or is closed to its group.
- * Joining group witan would not open it. */
-static bool is_private_to_user(const char *socket_path)
+/* Finds what denies access: the socket, or the last directory on its path that can be reached. */
+static bool stat_obstacle(const char *socket_path, struct stat *st)
 {
-	const struct group *group = getgrnam("witan");
 	char path[CONFIG_SOCKET_MAX + 1];
-	struct stat st;
 
 	snprintf(path, sizeof(path), "%s", socket_path);
-	while (stat(path, &st) != 0) {
+	while (stat(path, st) != 0) {
 		char *slash = strrchr(path, '/');
 
 		if (!slash)
 			return false;
 		*slash = '\0';
 	}
-	if (!(st.st_mode & (S_ISDIR(st.st_mode) ? S_IXGRP : S_IWGRP)))
-		return true;
-	return st.st_uid != 0 && !(group && st.st_gid == group->gr_gid);
+	return true;
+}
+
+/* If group witan does not exist yet, root's node gives it the socket at the first start after it does. */
+static bool admits_group_witan(const struct stat *st)
+{
+	const struct group *group = getgrnam("witan");
+
+	if (S_ISDIR(st->st_mode))
+		return (st->st_mode & S_IXGRP) && group && st->st_gid == group->gr_gid;
+	return (st->st_mode & S_IWGRP) && (group ? st->st_gid == group->gr_gid : st->st_uid == 0);
 }
 
 const char *client_fix_denied(const char *socket_path)
 {
+	struct stat obstacle;
+
 	if (strstr(socket_path, "/.local/state/witan/"))
 		return "an agent serves only the user who runs it; ask for a login, or start your "
 		       "own";
 	if (strstr(socket_path, "witan-dev/"))
 		return "`witan dev` serves only the user who runs it; start your own";
-	if (is_private_to_user(socket_path))
-		return "this node serves only the user who runs it; ask for a login, or start your "
-		       "own";
-	return fix_permission_denied();
+	if (!stat_obstacle(socket_path, &obstacle) || admits_group_witan(&obstacle))
+		return fix_permission_denied();
+	if (obstacle.st_uid == 0)
+		return "this node serves only root; use sudo";
+	return "this node serves only the user who runs it; ask for a login, or start your own";
 }
 
 int client_open(struct client *c, const struct config *config)
