@@ -60,12 +60,9 @@ static void init_buffers(struct client *c)
 	c->in_consumed = 0;
 }
 
-/* Finds what denies access: the socket, or the last directory on its path that can be reached. */
-static bool stat_obstacle(const char *socket_path, struct stat *st)
+/* Shortens a socket's path to what denies access: the socket, or a directory that cannot be searched. */
+static bool find_obstacle(char *path, struct stat *st)
 {
-	char path[CONFIG_SOCKET_MAX + 1];
-
-	snprintf(path, sizeof(path), "%s", socket_path);
 	while (stat(path, st) != 0) {
 		char *slash = strrchr(path, '/');
 
@@ -73,7 +70,7 @@ static bool stat_obstacle(const char *socket_path, struct stat *st)
 			return false;
 		*slash = '\0';
 	}
-	return true;
+	return access(path, S_ISDIR(st->st_mode) ? X_OK : W_OK) != 0;
 }
 
 /* If group witan does not exist yet, root's node gives it the socket at the first start after it does. */
@@ -88,6 +85,8 @@ static bool admits_group_witan(const struct stat *st)
 
 const char *client_fix_denied(const char *socket_path)
 {
+	static char fix[CONFIG_SOCKET_MAX + 64];
+	char path[CONFIG_SOCKET_MAX + 1];
 	struct stat obstacle;
 
 	if (strstr(socket_path, "/.local/state/witan/"))
@@ -95,11 +94,11 @@ const char *client_fix_denied(const char *socket_path)
 		       "own";
 	if (strstr(socket_path, "witan-dev/"))
 		return "`witan dev` serves only the user who runs it; start your own";
-	if (!stat_obstacle(socket_path, &obstacle) || admits_group_witan(&obstacle))
+	snprintf(path, sizeof(path), "%s", socket_path);
+	if (!find_obstacle(path, &obstacle) || admits_group_witan(&obstacle))
 		return fix_permission_denied();
-	if (obstacle.st_uid == 0)
-		return "this node serves only root; use sudo";
-	return "this node serves only the user who runs it; ask for a login, or start your own";
+	snprintf(fix, sizeof(fix), "ask the owner of %s for access, or start your own node", path);
+	return fix;
 }
 
 int client_open(struct client *c, const struct config *config)

@@ -81,7 +81,8 @@ void client_append_error(struct client *c, const char *text);
 /* Connect to the configured socket. If neither `socket` nor `data_dir` is set, also try the
  * installed scheduler's and worker's. Returns the exit code, with `error` set on failure. */
 MUST_USE int client_open(struct client *c, const struct config *config);
-/* The remedy that ends client_open()'s error when access to the socket is denied. */
+/* The remedy that ends client_open()'s error when access to the socket is denied. It is valid until
+ * the next call. */
 const char *client_fix_denied(const char *socket_path);
 /* Connect to `remote` if it is set, and otherwise like client_open(). */
 MUST_USE int client_connect(struct client *c, const struct config *config);
