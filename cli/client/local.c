@@ -60,10 +60,32 @@ static void init_buffers(struct client *c)
 	c->in_consumed = 0;
 }
 
-/* Shortens a socket's path to what denies access: the socket, or a directory that cannot be searched. */
-static bool find_obstacle(char *path, struct stat *st)
+/* Replaces the path of a symbolic link with that of its target, if that fits. */
+static bool follow_link(char path[CONFIG_SOCKET_MAX + 1])
+{
+	char target[CONFIG_SOCKET_MAX + 1];
+	const ssize_t target_len = readlink(path, target, sizeof(target));
+	const char *slash = strrchr(path, '/');
+
+	if (target_len <= 0)
+		return false;
+	const size_t directory_len = slash && target[0] != '/' ? (size_t)(slash + 1 - path) : 0;
+	const size_t len = directory_len + (size_t)target_len;
+
+	if (len > CONFIG_SOCKET_MAX)
+		return false;
+	memcpy(path + directory_len, target, (size_t)target_len);
+	path[len] = '\0';
+	return true;
+}
+
+/* Changes a socket's path to what denies access: the socket, or a directory that cannot be searched. */
+static bool find_obstacle(char path[CONFIG_SOCKET_MAX + 1], struct stat *st)
 {
 	while (stat(path, st) != 0) {
+		/* Links that form a cycle give ELOOP, so this ends. */
+		if (errno == EACCES && follow_link(path))
+			continue;
 		char *slash = strrchr(path, '/');
 
 		if (!slash)
