@@ -3,8 +3,10 @@
 
 #include <errno.h>
 #include <grp.h>
+#include <limits.h>
 #include <poll.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
@@ -26,6 +28,8 @@
 #define READ_CHUNK              65536u
 #define SEND_BATCH_MAX          65536u /* flush once this many bytes are queued */
 #define REMOTE_START_TIMEOUT_MS 60000  /* longer than trying every address takes */
+#define LINKS_FOLLOWED_MAX      40u    /* as in the kernel */
+#define SHOWN_PATH_MAX          256
 #define HTTPS_PROGRAM           "witan-fetch"
 
 bool client_is_retryable(int code)
@@ -61,9 +65,9 @@ static void init_buffers(struct client *c)
 }
 
 /* Replaces the path of a symbolic link with that of its target, if that fits. */
-static bool follow_link(char path[CONFIG_SOCKET_MAX + 1])
+static bool follow_link(char path[PATH_MAX])
 {
-	char target[CONFIG_SOCKET_MAX + 1];
+	char target[PATH_MAX];
 	const ssize_t target_len = readlink(path, target, sizeof(target));
 	const char *slash = strrchr(path, '/');
 
@@ -72,27 +76,34 @@ static bool follow_link(char path[CONFIG_SOCKET_MAX + 1])
 	const size_t directory_len = slash && target[0] != '/' ? (size_t)(slash + 1 - path) : 0;
 	const size_t len = directory_len + (size_t)target_len;
 
-	if (len > CONFIG_SOCKET_MAX)
+	if (len >= PATH_MAX)
 		return false;
 	memcpy(path + directory_len, target, (size_t)target_len);
 	path[len] = '\0';
 	return true;
 }
 
-/* Changes a socket's path to what denies access: the socket, or a directory that cannot be searched. */
-static bool find_obstacle(char path[CONFIG_SOCKET_MAX + 1], struct stat *st)
+/* Finds what denies access: the socket, or a directory that cannot be searched. */
+static bool find_obstacle(const char *socket_path, char obstacle[PATH_MAX], struct stat *st)
 {
+	char path[PATH_MAX];
+	unsigned links_followed = 0;
+
+	snprintf(path, sizeof(path), "%s", socket_path);
 	while (stat(path, st) != 0) {
-		/* Links that form a cycle give ELOOP, so this ends. */
-		if (errno == EACCES && follow_link(path))
+		if (errno == EACCES && follow_link(path)) {
+			/* With fs.protected_symlinks, a cycle can give EACCES and not ELOOP. */
+			if (++links_followed > LINKS_FOLLOWED_MAX)
+				return false;
 			continue;
+		}
 		char *slash = strrchr(path, '/');
 
 		if (!slash)
 			return false;
 		*slash = '\0';
 	}
-	return access(path, S_ISDIR(st->st_mode) ? X_OK : W_OK) != 0;
+	return access(path, S_ISDIR(st->st_mode) ? X_OK : W_OK) != 0 && realpath(path, obstacle);
 }
 
 /* If group witan does not exist yet, root's node gives it the socket at the first start after it does. */
@@ -107,19 +118,23 @@ static bool admits_group_witan(const struct stat *st)
 
 const char *client_fix_denied(const char *socket_path)
 {
-	static char fix[CONFIG_SOCKET_MAX + 64];
-	char path[CONFIG_SOCKET_MAX + 1];
-	struct stat obstacle;
+	static char fix[SHOWN_PATH_MAX + 64];
+	char obstacle[PATH_MAX];
+	struct stat st;
 
 	if (strstr(socket_path, "/.local/state/witan/"))
 		return "an agent serves only the user who runs it; ask for a login, or start your "
 		       "own";
 	if (strstr(socket_path, "witan-dev/"))
 		return "`witan dev` serves only the user who runs it; start your own";
-	snprintf(path, sizeof(path), "%s", socket_path);
-	if (!find_obstacle(path, &obstacle) || admits_group_witan(&obstacle))
+	const bool found = find_obstacle(socket_path, obstacle, &st);
+
+	if (found && admits_group_witan(&st))
 		return fix_permission_denied();
-	snprintf(fix, sizeof(fix), "ask the owner of %s for access, or start your own node", path);
+	snprintf(fix, sizeof(fix), "ask the owner of %.*s for access, or start your own node",
+		 SHOWN_PATH_MAX,
+		 found && strlen(obstacle) <= SHOWN_PATH_MAX ? obstacle : socket_path);
+	text_sanitize(fix, false);
 	return fix;
 }
 
