@@ -88,7 +88,7 @@ LIMITS = {
         "Sessions of one user": "SESSIONS_PER_USER_MAX",
         "User, token or account name": "NAME_MAX_LEN",
         "Password": "PASSWORD_MIN_LEN, PASSWORD_MAX_LEN",
-        "Linked logins whose earlier uploads and idempotency keys an account keeps": "FORMER_LOGINS_MAX",
+        "Linked logins whose earlier uploads and idempotency keys an account can still use": "FORMER_LOGINS_MAX",
         "Usable invites": "INVITES_MAX, INVITE_USES_MAX",
         "Users of a login node": "LOGIN_USERS_MAX",
         "Revoked nodes": "REVOKED_NODES_MAX",
