@@ -83,27 +83,38 @@ static bool follow_link(char path[PATH_MAX])
 	return true;
 }
 
-/* Finds what denies access: the socket, or a directory that cannot be searched. */
-static bool find_obstacle(const char *socket_path, char obstacle[PATH_MAX], struct stat *st)
-{
-	char path[PATH_MAX];
-	unsigned links_followed = 0;
+enum obstacle {
+	OBSTACLE_UNKNOWN,
+	OBSTACLE_PERMISSIONS, /* of the socket, or of a directory that cannot be searched */
+	OBSTACLE_LINK,        /* fs.protected_symlinks forbids following it */
+};
 
-	snprintf(path, sizeof(path), "%s", socket_path);
+/* Finds what denies access. For OBSTACLE_PERMISSIONS, `path` and `st` describe it. */
+static enum obstacle find_obstacle(const char *socket_path, char path[PATH_MAX], struct stat *st)
+{
+	unsigned links_followed = 0;
+	bool is_last_component = true; /* links in other positions are not protected */
+
+	snprintf(path, PATH_MAX, "%s", socket_path);
 	while (stat(path, st) != 0) {
 		if (errno == EACCES && follow_link(path)) {
-			/* With fs.protected_symlinks, a cycle can give EACCES and not ELOOP. */
+			/* A cycle of protected links gives EACCES and not ELOOP. */
 			if (++links_followed > LINKS_FOLLOWED_MAX)
-				return false;
+				return is_last_component ? OBSTACLE_LINK : OBSTACLE_UNKNOWN;
+			if (is_last_component && (stat(path, st) == 0 || errno != EACCES))
+				return OBSTACLE_LINK;
 			continue;
 		}
 		char *slash = strrchr(path, '/');
 
 		if (!slash)
-			return false;
+			return OBSTACLE_UNKNOWN;
 		*slash = '\0';
+		is_last_component = false;
 	}
-	return access(path, S_ISDIR(st->st_mode) ? X_OK : W_OK) != 0 && realpath(path, obstacle);
+	if (access(path, S_ISDIR(st->st_mode) ? X_OK : W_OK) == 0)
+		return OBSTACLE_UNKNOWN;
+	return OBSTACLE_PERMISSIONS;
 }
 
 /* If group witan does not exist yet, root's node gives it the socket at the first start after it does. */
@@ -119,7 +130,8 @@ static bool admits_group_witan(const struct stat *st)
 const char *client_fix_denied(const char *socket_path)
 {
 	static char fix[SHOWN_PATH_MAX + 64];
-	char obstacle[PATH_MAX];
+	char path[PATH_MAX], real_path[PATH_MAX];
+	const char *shown = socket_path;
 	struct stat st;
 
 	if (strstr(socket_path, "/.local/state/witan/"))
@@ -127,13 +139,20 @@ const char *client_fix_denied(const char *socket_path)
 		       "own";
 	if (strstr(socket_path, "witan-dev/"))
 		return "`witan dev` serves only the user who runs it; start your own";
-	const bool found = find_obstacle(socket_path, obstacle, &st);
-
-	if (found && admits_group_witan(&st))
-		return fix_permission_denied();
+	switch (find_obstacle(socket_path, path, &st)) {
+	case OBSTACLE_LINK:
+		return "the kernel does not follow another user's symbolic link in a shared "
+		       "directory; give --socket the socket's own path";
+	case OBSTACLE_PERMISSIONS:
+		if (admits_group_witan(&st))
+			return fix_permission_denied();
+		shown = realpath(path, real_path) ? real_path : path;
+		break;
+	case OBSTACLE_UNKNOWN:
+		break;
+	}
 	snprintf(fix, sizeof(fix), "ask the owner of %.*s for access, or start your own node",
-		 SHOWN_PATH_MAX,
-		 found && strlen(obstacle) <= SHOWN_PATH_MAX ? obstacle : socket_path);
+		 SHOWN_PATH_MAX, strlen(shown) <= SHOWN_PATH_MAX ? shown : socket_path);
 	text_sanitize(fix, false);
 	return fix;
 }

@@ -62,6 +62,21 @@ def test_login_over_https_needs_no_local_access(a, b):
     b.run("witan logout")
 
 
+def test_advice_for_protected_links(a, b):
+    """The kernel refuses only a link that ends the path. A cycle then gives EACCES and not ELOOP."""
+    b.root("""set -e
+        grep -x 1 /proc/sys/fs/protected_symlinks
+        mkdir -m 1777 /tmp/links && cd /tmp/links && mkdir -m 700 private
+        ln -s /run/witan/scheduler.sock socket && ln -s cycle cycle && ln -s nothing dangling
+        ln -s /run/witan to-run && ln -s private to-private && chown -h nobody *""")
+    protected = "does not follow another user's symbolic link"
+    for path, advice in (("socket", protected), ("cycle", protected), ("dangling", protected),
+                         ("to-run/scheduler.sock", "sudo usermod"),
+                         ("to-private/witan.sock", "ask the owner of /tmp/links/private for access")):
+        expect(b.run(f"timeout 60 witan members --config=/dev/null --socket=/tmp/links/{path}", code=77), advice)
+    b.root("rm -r /tmp/links")
+
+
 def test_group_replaces_sudo(a, b):
     advice = expect(b.run("witan members", code=77), r"(sudo usermod.*), then log in again")[1]
     b.run(advice)
