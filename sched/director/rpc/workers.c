@@ -125,10 +125,11 @@ static const char *check_removal(const struct director *d, const struct worker_e
 				 bool powered_off, char reason[REASON_TEXT_MAX])
 {
 	uint64_t expiry_us = leases_last_expiry_us(d, worker);
+	const bool is_dead = worker->has_node_info && worker->member_state == MEMBER_DEAD;
 	char name[NAME_MAX_LEN + 1];
 
 	worker_entry_name(worker, name);
-	if (powered_off && worker_entry_is_attached(worker))
+	if ((powered_off || is_dead) && worker_entry_is_attached(worker))
 		snprintf(reason, REASON_TEXT_MAX,
 			 "%.64s still counts as connected; if it has just lost power, try again in "
 			 "%u s",

@@ -98,6 +98,21 @@ static void what_is_no_worker_or_more_than_one_is_refused(void **state)
 	world_close(w);
 }
 
+/* After a power loss, gossip notices the death long before the connection times out. */
+static void dead_worker_is_not_advised_to_leave(void **state)
+{
+	struct world *w = world_of(2);
+	char expected[128];
+
+	(void)state;
+	snprintf(expected, sizeof(expected),
+		 "w0 still counts as connected; if it has just lost power, try again in %u s",
+		 (unsigned)LEASE_MS / 2000);
+	world_member(w, 0, MEMBER_DEAD);
+	refuses(decide(w, "remove", "w0"), EXIT_ERROR, expected);
+	world_close(w);
+}
+
 static void nothing_is_decided_that_an_older_director_would_misread(void **state)
 {
 	struct world *w = world_of_level_one(1);
@@ -477,6 +492,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(what_is_no_worker_or_more_than_one_is_refused),
+		cmocka_unit_test(dead_worker_is_not_advised_to_leave),
 		cmocka_unit_test(nothing_is_decided_that_an_older_director_would_misread),
 		cmocka_unit_test(a_disabled_worker_gets_nothing_new_from_any_director),
 		cmocka_unit_test(it_counts_before_its_commit_and_no_longer_when_that_fails),
