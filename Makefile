@@ -21,7 +21,7 @@ Q       := $(if $(filter 1,$(V)),,@)
 WERROR  ?= $(if $(filter-out all clean demo deb dist dist-binaries install,$(MAKECMDGOALS)),1,0)
 WARN := -Wall -Wextra -Wpedantic -Wconversion -Wshadow -Wstrict-prototypes -Wmissing-prototypes \
         -Wundef -Wvla -Wswitch-enum
-VERSION := 0.6.0
+VERSION := 0.7.0
 MSGPACK := $(shell pkg-config --exists msgpack-c 2>/dev/null && echo msgpack-c || echo msgpack)
 PKGS := libuv libsodium $(MSGPACK) inih libsystemd
 PKG_CFLAGS := $(shell pkg-config --cflags $(PKGS) 2>/dev/null)

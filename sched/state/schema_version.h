@@ -69,6 +69,9 @@
 	[1] = "0.1.0", [2] = "0.1.0", [3] = "0.1.0", [4] = "0.2.0", [5] = "0.2.0", [6] = "0.3.0",  \
 	[7] = "0.4.0", [8] = "0.5.0", [9] = "0.6.0"
 
+/* The version that the previous release writes. A director raises older state to it before it serves. */
+#define SCHEMA_OLDEST 9u
+
 /* The version that each feature needs. */
 #define SCHEMA_INITIAL        1u
 #define SCHEMA_STEPS          2u

@@ -1,4 +1,4 @@
-# From the top of the source: docker build -t witan:0.6.0 -f conf/examples/kubernetes/Dockerfile .
+# From the top of the source: docker build -t witan:0.7.0 -f conf/examples/kubernetes/Dockerfile .
 FROM debian:12 AS build
 COPY . /source
 RUN apt-get update && apt-get install -y --no-install-recommends make && make -C /source deb

@@ -129,7 +129,7 @@ spec:
             matchLabels: {app: witan, role: scheduler}
       containers:
         - name: witan
-          image: witan:0.6.0
+          image: witan:0.7.0
           # A new scheduler starts from the shared credentials, and issues its own certificate.
           # It runs no jobs, because jobs in a pod can read the pod's files.
           command:
@@ -201,7 +201,7 @@ spec:
         seccompProfile: {type: RuntimeDefault}
       containers:
         - name: witan
-          image: witan:0.6.0
+          image: witan:0.7.0
           # A pod cannot throttle its jobs, so by default a job with --cpu would wait for another worker.
           args: [worker, --invite_file=/etc/witan/invite, --require_cpu_limit=no]
           readinessProbe:
