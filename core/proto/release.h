@@ -1,0 +1,11 @@
+/* Which releases can run beside this one: those from the previous release on. */
+#pragma once
+
+#include <stdbool.h>
+
+/* UPGRADE_FROM(0.6.0): the previous release. Change it when a release is begun. */
+#define RELEASE_OLDEST_PEER "0.6.0"
+
+/* Whether `version`, as a node or client reports it, is before RELEASE_OLDEST_PEER. False for an
+ * empty one, which is unknown. */
+bool release_is_too_old(const char *version);
