@@ -668,7 +668,7 @@ static struct world *world_open(uint32_t jobs_max)
 	w->now_us = SECOND;
 	w->wall_us = WALL;
 	w->history_max = 20;
-	w->level = SCHEMA_INITIAL;
+	w->level = SCHEMA_OLDEST;
 	for (uint8_t i = 0; i < DIRECTORS; i++)
 		w->director[i] = world_director(w, i, jobs_max);
 	for (uint8_t i = 0; i < WORKERS; i++)
