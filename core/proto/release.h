@@ -6,6 +6,10 @@
 /* UPGRADE_FROM(0.6.0): the previous release. Change it when a release is begun. */
 #define RELEASE_OLDEST_PEER "0.6.0"
 
+#define ERROR_OLD_CLIENT                                                                           \
+	"this client is older than " RELEASE_OLDEST_PEER                                           \
+	", which the cluster no longer serves; install version " WITAN_VERSION
+
 /* Whether `version`, as a node or client reports it, is before RELEASE_OLDEST_PEER. False for an
  * empty one, which is unknown. */
 bool release_is_too_old(const char *version);
