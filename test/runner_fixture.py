@@ -15,11 +15,9 @@ class SmallTree(unittest.TestCase):
     def setUp(self):
         self.root = Path(tempfile.mkdtemp(prefix="a tree "))
         self.addCleanup(shutil.rmtree, self.root)
-        for name in ("check", "contract/run", "lab/result", "lab/cluster.py"):
+        for name in ("check", "lab/result", "lab/cluster.py"):
             shutil.copy(TESTS / name, self.write(f"test/{name}", ""))
         shutil.copytree(TESTS / "runner", self.root / "test/runner")
-        self.write("test/lab/previous", "abc1234\n")
-        self.write("test/contract/waivers", "release abc1234\n")
         self.write("build/ran", "")
         self.environment = {"PATH": f"{Path(sys.executable).parent}:{os.environ['PATH']}", "CPUS": "2",
                             "HOME": str(self.root / "build")}

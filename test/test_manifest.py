@@ -4,11 +4,9 @@ import re
 import unittest
 from pathlib import Path
 
-from runner.contract import WAIVERS, commit_error, unpack
-from runner.lab_files import LABS, LabFiles, files_below, find_lab
+from runner.lab_files import LABS, LabFiles, files_below
 from runner.manifest import BUILD_TIER, Manifest, matches
 from runner.passes import source_files
-from runner.waivers import read_waivers
 
 ROOT = Path(__file__).resolve().parents[1]
 MANIFEST = Manifest(ROOT)
@@ -42,15 +40,11 @@ class RealManifest(unittest.TestCase):
         self.assertEqual([row.name for row in ROWS if row.builds and not re.search(r"\bmake ", row.command)
                           and not any(path.startswith(("{B}/", "build/")) for path in row.inputs)], [])
 
-    def test_labs_name_the_releases_that_they_use(self):
-        for row in ROWS:
-            if row.is_lab and row.lab_program in LAB_FILES.labs:
-                text = (ROOT / row.lab_program).read_text()
-                used = re.findall(r'previous_release\("(\w+)"', text)
-                for oldest in re.findall(r'chosen_commit\((?:oldest=)?"(\w+)"', text):
-                    used += MANIFEST.build_names(f"{oldest}..")
-                missing = [commit for commit in used if f"build/{commit}" not in row.builds]
-                self.assertEqual(missing, [], f"add these to builds= of {row.name}")
+    def test_labs_that_use_the_previous_release_wait_for_its_build(self):
+        users = {lab for lab in LAB_FILES.labs if re.search(r"\breleases\.previous\(", (ROOT / lab).read_text())}
+        self.assertTrue(users)
+        self.assertEqual([row.name for row in ROWS if row.lab_program in users and "build/previous" not in row.builds],
+                         [], "add builds=previous to these rows")
 
     def test_the_users_of_each_library_are_known(self):
         used = set().union(*map(LAB_FILES.used_by, LAB_FILES.labs))
@@ -63,24 +57,6 @@ class RealManifest(unittest.TestCase):
             shared = {path.name for path in map(Path, used) if path.parent == Path(LABS) and path.suffix == ".py"}
             self.assertEqual({path.name for path in (ROOT / folder).iterdir() if path.is_symlink()}, shared,
                              f"{folder} needs a link to each library in {LABS} that its labs use")
-
-    def test_the_contract_is_the_newest_release(self):
-        newest = re.search(r"(?m)^# Version.*\n(\w+)", (ROOT / "test/lab/previous").read_text())[1]
-        self.assertEqual(read_waivers(ROOT / WAIVERS)[0], newest)
-
-    def test_the_releases_ci_labs_stay_whole_in_ci(self):
-        """A released lab runs with today's row, so a weaker row would hide a break as an edited lab did."""
-        commit, waivers = read_waivers(ROOT / WAIVERS)
-        if commit_error(ROOT, commit):
-            self.skipTest("the row contract/release reports that")
-        released = unpack(ROOT, commit, waivers) / "test"
-        labs = " ".join(re.findall(r"(?m)^\tlabs\+?=\((.*?)\)", (released / "check").read_text())).split()
-        self.assertTrue(labs, "this release lists its labs in test/manifest; compare with that")
-        for lab in labs:
-            row = MANIFEST.rows["lab/combinations/short" if lab == "combinations" else f"lab/{lab}"]
-            self.assertEqual(row.tier, "ci", row.name)
-            self.assertEqual(row.command.removeprefix("SHORT=1 "), f"{find_lab(ROOT, lab)} {{B}}/witan")
-            self.assertLessEqual(set(row.may_skip), {"etcd-http-port", "dynamodb"}, row.name)
 
 
 unittest.main()

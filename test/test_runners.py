@@ -24,7 +24,7 @@ class Choice(SmallTree):
     def test_tiers_groups_and_shards(self):
         self.manifest("a quick - 9 -- true", "[Long] shard=long/2", "g/b ci - 8 -- true",
                       "g/c all - 7 slices=2 -- true", "d release - 1 -- true")
-        for arguments, names in (("", "a"), ("all", "a g/b g/c/1 g/c/2 contract/release"), ("d a d", "a d"),
+        for arguments, names in (("", "a"), ("all", "a g/b g/c/1 g/c/2"), ("d a d", "a d"),
                                  ("ci g", "g/b"), ("g", "g/b g/c/1 g/c/2"), ("--shard=long-1", "g/b g/c/2"),
                                  ("all --shard=long-2", "g/c/1 d")):
             self.assertEqual(self.listed(*arguments.split()), names.split(), arguments)

@@ -128,7 +128,7 @@ def pick_labs(tree: SourceTree, change: Change) -> tuple[dict[str, str], dict[st
         if lab in picked:
             continue
         if tree.needs_unbuilt_release(tree.labs[lab]):
-            left[lab] = "would first build an earlier release"
+            left[lab] = "would first build the previous release"
         elif duration(tree, [*picked, lab]) > seconds:
             left[lab] = f"would exceed {seconds} s"
         else:

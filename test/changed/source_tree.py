@@ -71,6 +71,6 @@ class SourceTree:
         return {lab for lab, used in self.files_of_lab.items() if path in used}
 
     def needs_unbuilt_release(self, row: Row) -> bool:
-        """Building an earlier release takes a minute, which the lab's cost leaves out."""
-        return any(f"build/{commit}" in row.builds and not (self.root / "build/previous" / commit / "complete").exists()
-                   for commit in self.manifest.releases)
+        """Building the previous release takes minutes, which the lab's cost leaves out."""
+        commit = re.findall(r"(?m)^\w+$", self.text("test/lab/previous"))[0]
+        return "build/previous" in row.builds and not (self.root / "build/previous" / commit / "complete").exists()

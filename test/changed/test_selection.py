@@ -18,7 +18,7 @@ from source_tree import SourceTree  # noqa: E402
 
 MANIFEST = """
 lab/* -- test/lab/{NAME} {B}/witan
-build/abc123 build - 1 -- true
+build/previous build - 1 -- true
 gcc quick - 1 covers=* -- true
 manual quick - 1 covers=conf/guide -- true
 sim quick - 1 covers=core,sched -- true
@@ -27,7 +27,7 @@ sim-fair-share ci - 1 covers=test/sim/fair_share.c -- true
 sim-many all - 1 covers=core -- true
 lab/expiry ci 5 1
 lab/output ci 5 1
-lab/mixed ci 5 1 builds=abc123 covers=cli/cmd required-for=sched/state
+lab/mixed ci 5 1 builds=previous covers=cli/cmd required-for=sched/state
 lab/slow ci 200 1 covers=cli/cmd
 [Workers] covers=sched/worker
 lab/outage ci 5 1
@@ -55,7 +55,6 @@ FILES = {
     "sched/state/README.md": "",
     "test/check": '#!/bin/bash\necho "check $* / $TEST / $LINT_ONLY"; exit 3\n',
     "test/manifest": MANIFEST,
-    "test/contract/waivers": "release 0000000\n",
     "test/lab/package/levels.py": "",
     "test/lab/previous": "# Version 0.1.0:\nabc123\n",
     "test/lab/proxy.py": "",
@@ -65,7 +64,7 @@ LAB_PROGRAMS = {
     "expiry": "wait_for_log('lease has now expired')\n",
     "output": "",
     "outage": "from faults import cut\n",
-    "mixed": "previous_release('abc123')\n",
+    "mixed": "releases.previous()\n",
     "slow": "",
     "soak": "from package import levels\n",
 }
@@ -171,13 +170,6 @@ class SmallRepository(unittest.TestCase):
         self.assertEqual(names(self.select("sched/state/kv.c").labs), {"mixed"})
         self.assertEqual(self.select("sched/state/README.md").labs, {})
 
-    def test_edited_or_removed_lab_runs_as_it_was_released(self) -> None:
-        self.write("test/contract/waivers", f"release {find_base(self.root, 'HEAD')}\n")
-        self.install_program()
-        self.edit("test/lab/output")
-        git(self.root, "rm", "test/lab/slow")
-        self.assertIn("gcc lab/output contract/output contract/slow /", self.run_program().stdout)
-
     def test_slow_labs_and_those_of_unbuilt_releases_run_only_if_changed(self) -> None:
         selection = self.select("cli/cmd/logs.c")
         self.assertEqual((selection.labs, names(selection.left_labs)), ({}, {"slow", "mixed"}))
@@ -235,7 +227,7 @@ class RealTree(unittest.TestCase):
 
 if __name__ == "__main__":
     # Neither the developer's settings nor a surrounding git hook may affect the small repository.
-    for variable in [name for name in os.environ if name.startswith(("GIT_", "WAIVERS"))]:
+    for variable in [name for name in os.environ if name.startswith("GIT_")]:
         del os.environ[variable]
     os.environ.update(GIT_CONFIG_GLOBAL=os.devnull, GIT_CONFIG_NOSYSTEM="1")
     unittest.main()

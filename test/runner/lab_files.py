@@ -10,7 +10,7 @@ from collections.abc import Callable, Iterable
 from pathlib import Path
 
 LABS = "test/lab"
-TOOLS = {"all", "build-previous", "judge", "line"}  # programs in test/lab, now or in a release, that are not labs
+TOOLS = {"build-previous", "judge", "line"}  # programs in test/lab that are not labs
 COMMENT = re.compile(r'(?m)\A(#!.*\n)?"""(?s:.*?)"""|^\s*(# |//).*')  # including a module's docstring
 IMPORT = re.compile(r"(?m)^\s*(?:from (\w+)[\w.]* import|import ([\w, ]+))")
 # In a shell script, after its own folder. In Python, a file name with an extension.
@@ -59,12 +59,6 @@ class LabFiles:
     def folder_of(self, path: str) -> str:
         """Where the file's imports and neighbours are."""
         return next((folder for folder in self.subjects if path.startswith(f"{folder}/")), LABS)
-
-    def without_folders(self, text: str) -> str:
-        """The text with each path of a lab or library reduced to its name."""
-        for folder in (*self.subjects, LABS):
-            text = text.replace(f"{folder}/", "")
-        return text
 
     def direct_references(self, path: str) -> set[str]:
         """The files that this one imports, sources, runs or reads. Naming a folder counts for all its files."""

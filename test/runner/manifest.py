@@ -18,7 +18,7 @@ COLUMNS = re.compile(r"(\w[\w/-]*) +(\w+) +(-|\d+(?:\.\d+)?) +(\d+(?:\.\d+)?)( .
 
 
 class UsageError(Exception):
-    """A mistake in the arguments, the manifest or the waivers."""
+    """A mistake in the arguments or the manifest."""
 
 
 @dataclass
@@ -49,7 +49,7 @@ class Row:
 
     @property
     def is_lab(self) -> bool:
-        return self.name.startswith(("lab/", "contract/"))
+        return self.name.startswith("lab/")
 
     @property
     def lab_program(self) -> str:
@@ -130,7 +130,6 @@ def expand(root: Path, row: Row) -> Iterator[Row]:
 class Manifest:
     def __init__(self, root: Path) -> None:
         self.root = root
-        self.releases: list[str] = re.findall(r"(?m)^\w+$", (root / "test/lab/previous").read_text())  # newest first
         self.rows: dict[str, Row] = {}
         self.sections: dict[str, Row] = {}  # the options of each heading
         self.defaults: dict[str, tuple[list[str], str]] = {}  # for a name's first part: its options and its command
@@ -167,20 +166,13 @@ class Manifest:
             row.command = row.command.replace("{LAB}", find_lab(self.root, rest))
         if not row.command:
             raise ValueError(f'{row.name} has no command; write one after " -- "')
-        builds = [name for word in row.builds for name in self.build_names(word)]
-        row.builds = [f"build/{name}" for name in dict.fromkeys(builds)]
+        row.builds = [f"build/{name}" for name in dict.fromkeys(row.builds)]
         for build in row.builds:
             if build not in self.rows:
                 raise ValueError(f"{row.name} needs {build}, which has no row above it")
         if row.lab_program:
             row.locks.append(row.lab_program)  # a lab always uses the same folder
         return row
-
-    def build_names(self, word: str) -> list[str]:
-        """COMMIT.. stands for that release and each later one."""
-        if word.endswith("..") and word[:-2] in self.releases:
-            return self.releases[:self.releases.index(word[:-2]) + 1]
-        return [word]
 
     def record_costs(self, costs: Mapping[str, tuple[float, float]]) -> None:
         """Store the seconds and CPU seconds of these rows. A line that stands for several rows gets their mean."""

@@ -14,7 +14,7 @@ from .manifest import MANIFEST, Row, matches
 PASSES = Path("build/passes")
 NOT_SOURCES = {"build", ".git", ".cache", "compile_commands.json"}
 # These choose the tests or describe the login, and may differ when a run is continued.
-IGNORED_VARIABLES = re.compile(r"CHECK|CHECK_LOGS|CPUS|DEPS|LAB|LABS_AT_ONCE|SHARD|TIER|VM|WAIVERS|MAKE\w*|MFLAGS|"
+IGNORED_VARIABLES = re.compile(r"CHECK|CHECK_LOGS|CPUS|DEPS|LAB|LABS_AT_ONCE|SHARD|TIER|VM|MAKE\w*|MFLAGS|"
                                r"COLUMNS|DISPLAY|LINES|OLDPWD|SHLVL|TERM|(DBUS|SSH|SUDO|TMUX|XDG)\w*")
 TOOL_VERSIONS = "uname -rm; dpkg-query -W || rpm -qa | sort; ${CC:-cc} --version; python3 --version; node --version"
 

@@ -5,7 +5,6 @@ import difflib
 from collections.abc import Iterable
 from dataclasses import replace
 
-from .contract import NO_RELEASE_ROW
 from .lab_files import reachable
 from .manifest import MANIFEST, Manifest, Row, UsageError
 
@@ -15,11 +14,6 @@ def named(rows: list[Row], name: str) -> list[Row]:
     found = [row for row in rows if row.name == name] or [row for row in rows if row.name.startswith(f"{name}/")]
     if found:
         return found
-    lab = name.replace("contract", "lab", 1)
-    if name.startswith("contract") and any(f"{row.name}/".startswith(f"{lab}/") for row in rows):
-        if stand_in := [row for row in rows if row.name == NO_RELEASE_ROW]:
-            return stand_in
-        raise UsageError(f"there is no {name}, because after the waivers it equals today's; run {lab}")
     if "," in name:
         raise UsageError(f'{MANIFEST} has no test "{name}"; separate names with spaces')
     similar = difflib.get_close_matches(name, [row.name for row in rows])

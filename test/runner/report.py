@@ -11,9 +11,6 @@ from .task import Outcome, Result, Task, inner_skips, read_result
 LINES_SHOWN = 30
 LINE_LENGTH_MAX = 500
 LOW_DISK_BYTES = 1 << 30  # one lab can need nearly as much
-CONTRACT_ADVICE = ("A contract/ test is a lab as it was released, and leaves its nodes' files in build/contract/lab.\n"
-                   "If today's version passes, a released program would probably fail too.\n"
-                   "test/contract/waivers gives the exceptions.")
 
 
 class Report:
@@ -72,8 +69,6 @@ class Report:
             print(f"failed: {' '.join(self.failed)}")
         if self.failed and self.least_free_bytes < LOW_DISK_BYTES:
             print(f"a test failed with only {self.least_free_bytes >> 20} MiB free on the disk; make room, and repeat")
-        if any(name.startswith("contract/") for name in self.failed):
-            print(CONTRACT_ADVICE)
 
     def print_interruption(self) -> None:
         self.print_failures()

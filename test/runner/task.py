@@ -20,6 +20,7 @@ from .passes import PASSES, inputs_hash, modification_times
 SKIPPED_CODE = 77
 CLEANUP_S = 30
 STOP_SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
+LAB_FILES = Path("build/lab")
 TASKS_FOLDER = "check-tasks"  # among the logs; each run empties it
 RUNNING_LOCK = "running.lock"  # each task holds it shared
 
@@ -107,11 +108,10 @@ def run_command(command: list[str], log: Path) -> int:
 
 def remove_lab_files(row: Row, log: str) -> None:
     """Those of CI's labs would add up to 14 GB. Each "ok" line names a folder that the lab has used."""
-    parent = Path("build/contract/lab" if row.name.startswith("contract/") else "build/lab")
     own_name = row.name.rpartition("/")[2]
     for name in set(re.findall(r"(?m)^ok (\w[\w.-]*): ", log)):
         # dashboard-faults reports as `dashboard`, whose own lab may be running.
-        shutil.rmtree(parent / (own_name if own_name.startswith(f"{name}-") else name), ignore_errors=True)
+        shutil.rmtree(LAB_FILES / (own_name if own_name.startswith(f"{name}-") else name), ignore_errors=True)
 
 
 @dataclass
