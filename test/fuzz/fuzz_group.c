@@ -31,7 +31,6 @@ static void row(struct bytes packed)
 
 static void ask(struct bytes packed)
 {
-	static const uint8_t none[16];
 	struct node_info facts = {
 		.roles = ROLE_WORKER, .name = "a", .zone = "b", .labels = "c=d,e=f"};
 	char why[PLACEMENT_REASON_MAX];
@@ -40,7 +39,7 @@ static void ask(struct bytes packed)
 	struct unpack u;
 	struct worker_entry *h;
 
-	worker_table_init(&crew, none);
+	worker_table_init(&crew);
 	h = worker_table_add(&crew, (struct id){{1}});
 	facts.id = h->id;
 	must(worker_entry_update_member(h, MEMBER_ALIVE, &facts));

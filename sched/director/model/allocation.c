@@ -128,7 +128,7 @@ struct job_size job_size_of_worker(const struct job_size *size, const struct res
 {
 	struct job_size whole = *size;
 
-	if (!resources_any(capacity)) /* an older worker reports nothing */
+	if (!resources_any(capacity)) /* absent in older records */
 		return whole;
 	whole.is_per_node = true;
 	whole.cpu_percent = amount_of(capacity->cpu_percent);

@@ -2,7 +2,6 @@
 #include "sched/director/model/audit.h"
 
 #include "core/base/codec.h"
-#include "sched/state/schema_version.h"
 
 CODEC(audit_record,
       FIELD_U32(uid),
@@ -44,11 +43,9 @@ uint64_t audit_last_position(const struct kv *map, uint64_t known)
 	return known;
 }
 
-uint64_t audit_place(struct audit_record *record, uint64_t time_us, uint64_t last,
-		     uint32_t schema_version)
+uint64_t audit_place(struct audit_record *record, uint64_t time_us, uint64_t last)
 {
-	/* An older director would show the position as the time. */
-	if (time_us > last || schema_version < SCHEMA_AUDIT_TIME)
+	if (time_us > last)
 		return time_us;
 	record->time_us = time_us;
 	return last + 1;

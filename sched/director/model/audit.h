@@ -2,7 +2,7 @@
  * their commits. At AUDIT_MAX, the batch that adds a record also deletes the oldest.
  *
  * A position is the record's time, unless the log has a later position from a clock that was ahead.
- * The record then takes the next position, and holds its time (from SCHEMA_AUDIT_TIME).
+ * The record then takes the next position, and holds its time.
  *
  *     audit/POSITION   [uid, node that received the request, action, text, optional owner and time] */
 #pragma once
@@ -33,8 +33,7 @@ uint64_t audit_record_time_us(const struct audit_record *record, uint64_t positi
 /* The highest position in the map, or `known` if none is higher. */
 uint64_t audit_last_position(const struct kv *map, uint64_t known);
 /* The position for a record of `time_us` that follows `last`. Sets the record's time if needed. */
-uint64_t audit_place(struct audit_record *record, uint64_t time_us, uint64_t last,
-		     uint32_t schema_version);
+uint64_t audit_place(struct audit_record *record, uint64_t time_us, uint64_t last);
 /* Whether the log has a record of exactly this time, or may have evicted it. */
 bool audit_may_have_recorded(const struct kv *map, uint64_t time_us);
 /* Returns true, with the oldest record's key, if the log is full. */

@@ -13,6 +13,7 @@
 #include "core/base/state_table.h"
 #include "core/base/text.h"
 #include "core/config/selector.h"
+#include "core/proto/release.h"
 #include "sched/auth/certified_record.h"
 #include "sched/director/model/tailq.h"
 #include "sched/director/model/worker_group.h"
@@ -51,10 +52,9 @@ void worker_entry_move_session(struct worker_entry *worker, enum worker_session 
 		move_lease_request(worker, LEASE_REQUEST_WITHDRAWN);
 }
 
-void worker_table_init(struct worker_table *table, const uint8_t fingerprint[16])
+void worker_table_init(struct worker_table *table)
 {
 	*table = (struct worker_table){0};
-	memcpy(table->fingerprint, fingerprint, sizeof(table->fingerprint));
 	TAILQ_INIT(&table->lease_queue);
 	worker_groups_init(table);
 }
@@ -360,7 +360,10 @@ bool worker_table_supports_schema(const struct worker_table *table, uint32_t sch
 			worker->has_node_info
 				? worker->is_worker && worker->member_state == MEMBER_ALIVE
 				: worker->registered;
-		const bool expected = !worker_entry_is_attached(worker) && may_be_alive;
+		const bool is_refused =
+			worker->was_refused_as_old || release_is_too_old(worker->version);
+		const bool expected =
+			!worker_entry_is_attached(worker) && may_be_alive && !is_refused;
 
 		if ((worker_entry_is_attached(worker) && worker->schema_version < schema_version) ||
 		    (require_all_attached && expected))
@@ -419,7 +422,6 @@ bool worker_entry_update_member(struct worker_entry *worker, enum member_state s
 	worker->addr = info->addr;
 	snprintf(worker->name, sizeof(worker->name), "%s", info->name);
 	snprintf(worker->version, sizeof(worker->version), "%s", info->version);
-	memcpy(worker->fingerprint, info->fingerprint, sizeof(worker->fingerprint));
 	if (!changed)
 		return false;
 	memcpy(worker->zone, info->zone, sizeof(worker->zone));
@@ -453,7 +455,6 @@ void worker_entry_attach(struct worker_entry *worker, const struct attach_reques
 	worker->attach_serial = attach->serial;
 	worker->slots = attach->slots;
 	worker->attached_with_attempts = attach->held_count > 0;
-	worker->reports_config = attach->shared_settings[0] != '\0';
 	worker->capabilities = attach->capabilities;
 	worker->unhealthy = attach->self_test.result == SELF_TEST_FAILED;
 	worker->finishing_slots =
@@ -502,20 +503,24 @@ bool worker_entry_is_reconciled(const struct worker_entry *worker)
 	return worker->session == WORKER_SESSION_RECONCILED;
 }
 
+/* UPGRADE_FROM(0.6.0): its agent gives jobs to a keeper of any age. Delete this with the mask. */
+bool worker_entry_has_outdated_keeper(const struct worker_entry *worker)
+{
+	return (worker->capabilities & EXEC_CAPS_ALWAYS) != EXEC_CAPS_ALWAYS;
+}
+
+static bool is_outdated(const struct worker_table *table, const struct worker_entry *worker)
+{
+	return worker->schema_version < table->schema_version ||
+	       worker_entry_has_outdated_keeper(worker);
+}
+
 enum worker_status worker_entry_status(const struct worker_table *table,
 				       const struct worker_entry *worker)
 {
-	static const uint8_t none[16];
-
 	if (!worker_entry_is_attached(worker) || !worker->registered)
 		return WORKER_STATUS_DISCONNECTED;
-	if (worker->config_mismatch)
-		return WORKER_STATUS_INCOMPATIBLE;
-	if (!worker->reports_config && worker->has_node_info &&
-	    memcmp(table->fingerprint, none, sizeof(none)) != 0 &&
-	    memcmp(table->fingerprint, worker->fingerprint, sizeof(none)) != 0)
-		return WORKER_STATUS_INCOMPATIBLE;
-	if (worker->schema_version < table->schema_version)
+	if (worker->config_mismatch || is_outdated(table, worker))
 		return WORKER_STATUS_INCOMPATIBLE;
 	if (reboot_state_takes_no_jobs(worker->reboot.state) && !worker->unhealthy)
 		return WORKER_STATUS_DRAINING;
@@ -541,6 +546,15 @@ static void describe_reboot(const struct worker_reboot *reboot, char out[WORKER_
 		 detail);
 }
 
+static const char *incompatibility(const struct worker_entry *worker)
+{
+	if (worker->config_mismatch)
+		return worker->config_mismatch;
+	if (worker_entry_has_outdated_keeper(worker))
+		return "its keeper is outdated, and is replaced once its jobs have ended";
+	return "its witan version is too old for this cluster: upgrade it";
+}
+
 static void describe_status(const struct worker_table *table, const struct worker_entry *worker,
 			    char out[WORKER_ENTRY_REASON_MAX])
 {
@@ -548,10 +562,7 @@ static void describe_status(const struct worker_table *table, const struct worke
 
 	out[0] = '\0';
 	if (status == WORKER_STATUS_INCOMPATIBLE)
-		snprintf(out, WORKER_ENTRY_REASON_MAX, "%s",
-			 worker->config_mismatch
-				 ? worker->config_mismatch
-				 : "its witan version is too old for this cluster: upgrade it");
+		snprintf(out, WORKER_ENTRY_REASON_MAX, "%s", incompatibility(worker));
 	else if (status == WORKER_STATUS_DISCONNECTED && worker->keeper_problem &&
 		 worker_entry_is_live(worker))
 		snprintf(out, WORKER_ENTRY_REASON_MAX, "%s", worker->keeper_problem);
@@ -672,11 +683,9 @@ uint32_t worker_entry_pinned_slots(const struct worker_table *table,
 
 	if (!is_ready(worker))
 		return 0;
-	/* A settings mismatch is tolerated here; an old version is not. */
+	/* A settings mismatch is tolerated here; an outdated worker or keeper is not. */
 	if (status == WORKER_STATUS_INCOMPATIBLE)
-		return worker->config_mismatch && worker->schema_version >= table->schema_version
-			       ? worker->slots
-			       : 0;
+		return is_outdated(table, worker) ? 0 : worker->slots;
 	if (status == WORKER_STATUS_UNHEALTHY)
 		return worker->finishing_slots;
 	if (status == WORKER_STATUS_DRAINING)

@@ -113,7 +113,6 @@ struct worker_entry {
 	struct addr addr;
 	char zone[NAME_MAX_LEN + 1];
 	char *labels; /* `k=v,k=v`, or NULL */
-	uint8_t fingerprint[16];
 	bool has_node_info;
 	uint64_t gossip_boot;
 
@@ -145,6 +144,7 @@ struct worker_entry {
 	uint32_t backoff_ms;
 	char *shortage;           /* description of that shortage during the backoff, or NULL */
 	const char *attach_error; /* why its last attach was rejected, or NULL */
+	bool was_refused_as_old;  /* it is older than the oldest peer */
 	char *keeper_problem;     /* why it could not ask its keeper at its last attach, or NULL */
 	bool restarting;          /* its agent announced a restart */
 	bool needs_announcement;  /* the director's announcement may have been lost */
@@ -157,7 +157,6 @@ struct worker_entry {
 	uint32_t slots;
 	/* The cluster-wide settings that differ, as text, or NULL. */
 	char *config_mismatch;
-	bool reports_config; /* it sent its settings, so the fingerprint is ignored */
 	bool attached_with_attempts;
 	uint32_t capabilities; /* EXEC_CAP_* bits */
 	bool unhealthy;
@@ -234,11 +233,10 @@ struct worker_table {
 	struct worker_entry **entries; /* sorted by id */
 	uint32_t count;
 	uint32_t capacity;
-	uint8_t fingerprint[16]; /* of our cluster-wide settings; all zero disables the check */
 	char incompatible_reason[CONFIG_DIFF_MAX + 16]; /* describes the latest mismatch */
 	/* Workers with pinned jobs. Those that have none left are removed lazily. */
 	LIST_HEAD(, worker_entry) pinned;
-	uint32_t schema_version;                /* of the state; older workers get no new jobs */
+	uint32_t schema_version;                /* of the state; workers below it get no new jobs */
 	TAILQ_HEAD(, worker_entry) lease_queue; /* in order of request */
 	/* Incremented when entries, their attributes, what they offer, or the groups change. */
 	uint64_t version;
@@ -285,7 +283,7 @@ static inline bool worker_entry_is_disabled(const struct worker_entry *worker)
 	return worker_admin_is_disabled(&worker->admin);
 }
 
-void worker_table_init(struct worker_table *table, const uint8_t fingerprint[16]);
+void worker_table_init(struct worker_table *table);
 void worker_table_fini(struct worker_table *table);
 /* Clients see these jobs as queued, although they hold a slot. */
 uint32_t worker_table_count_preassigned(const struct worker_table *table);
@@ -342,6 +340,8 @@ void worker_entry_move_session(struct worker_entry *worker, enum worker_session 
 void worker_entry_detach(struct worker_entry *worker);
 /* True if the worker is attached and its inventory has been fully checked against the job index. */
 bool worker_entry_is_reconciled(const struct worker_entry *worker);
+/* For an attached worker. It then gets no new jobs. */
+bool worker_entry_has_outdated_keeper(const struct worker_entry *worker);
 enum worker_status worker_entry_status(const struct worker_table *table,
 				       const struct worker_entry *worker);
 

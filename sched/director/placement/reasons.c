@@ -64,13 +64,13 @@ static const char *missing_feature(const struct worker_entry *worker,
 							   worker->capabilities | RESULT_ROOM_BITS);
 
 	if (missing & EXEC_CAP_FILES)
-		return "lacks witan-files, or runs an older version";
+		return "lacks witan-files";
 	if (missing & EXEC_CAPS_IMAGE)
 		return missing & EXEC_CAP_IMAGE_TOOLS ? LACKS_IMAGE_TOOLS : LACKS_IMAGE_KERNEL;
 	if (missing & EXEC_NO_IMAGE_WITH_FILES)
 		return LACKS_IMAGE_WITH_FILES;
-	if (missing & ~(uint32_t)EXEC_CAPS_BASIC)
-		return "runs an older version; upgrade it, then drain and enable it";
+	if (missing & EXEC_CAP_SUPERVISION)
+		return "lacks witan-image";
 	return NULL;
 }
 

@@ -19,7 +19,6 @@
 #include "sched/director/control/queue/plan_request.h"
 #include "sched/director/control/queue/wait_reason.h"
 #include "sched/director/control/reply.h"
-#include "sched/director/control/role/schema_upgrade.h"
 #include "sched/director/control/workers/announce.h"
 #include "sched/director/model/attempt_state.h"
 #include "sched/director/placement/forecast.h"
@@ -136,9 +135,6 @@ void rpc_handle_plan(struct director *d, const struct rpc_request *request,
 	const char *refusal = job_spec_validate(&submit.spec);
 
 	refusal = refusal ? refusal : job_layouts_validate(&submit.spec);
-	/* With the code of an older director, so that the client asks again without it. */
-	if (!refusal && submit.spec.is_exec && !schema_upgrade_reached(d, SCHEMA_EXEC))
-		refusal = ERROR_JOB_NEEDS_UPGRADE;
 	submit.spec.is_admin_exec = authorize_is_admin_exec(d, &submit.spec, &reply->caller);
 	submit.spec.is_exec |= job_spec_has_exec_options(&submit.spec);
 	refusal = refusal ? refusal : admission_check_group(d, &submit.spec, reason);

@@ -9,7 +9,6 @@
 #include "sched/director/control/results/result_retention.h"
 #include "sched/director/control/results/result_rule.h"
 #include "sched/director/control/role/failover.h"
-#include "sched/director/control/role/schema_upgrade.h"
 #include "sched/director/rpc/handlers.h"
 
 /* Indexes examined for one page, which bounds the time that it takes. */
@@ -91,19 +90,17 @@ static bool is_owner(const struct director *d, const struct job *job,
 static void send_page(struct director *d, const struct job *job, const struct results_request *args,
 		      const struct reply_target *reply)
 {
-	/* Until a confirmation can be recorded, a download has to release the results. */
-	const bool confirms = args->confirms && schema_upgrade_reached(d, SCHEMA_RETENTION);
 	struct results_page page = {.job = job->id,
 				    .download = job->spec.exec_options.files.download};
 
 	if (d->wall_us > job->submitted_us)
 		page.age_us = d->wall_us - job->submitted_us;
-	if (confirms && is_owner(d, job, reply))
+	if (args->confirms && is_owner(d, job, reply))
 		page.receipt = job->ended_us;
 	if (page.download.len > 0 && job_is_array(job))
-		add_elements(d, &page, job, args->cursor, confirms);
+		add_elements(d, &page, job, args->cursor, args->confirms);
 	else if (page.download.len > 0)
-		add_job(d, &page, job, confirms);
+		add_job(d, &page, job, args->confirms);
 	reply_body(reply, ENCODE_BODY(d, results_page_encode, &page), d->outbox);
 }
 

@@ -15,7 +15,6 @@
 #include "sched/director/control/workers/worker_registry.h"
 #include "sched/director/rpc/handlers.h"
 #include "sched/director/rpc/paging.h"
-#include "sched/state/schema_version.h"
 
 #define NAMED_OBSTACLES_MAX 5u /* in a refusal */
 
@@ -124,8 +123,6 @@ static const char *find_obstacle(const struct director *d, const struct worker_e
 		return NULL;
 	if (!worker_entry_is_reconciled(worker))
 		return "is not connected";
-	if (worker->schema_version < SCHEMA_REBOOTS)
-		return "runs a version that is too old";
 	if (!(worker->capabilities & EXEC_CAP_REBOOT))
 		return "has no reboot_command in effect: see `witan doctor` there";
 	if (shares_machine(d, worker))

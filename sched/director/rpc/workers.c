@@ -15,7 +15,6 @@
 #include "sched/director/control/results/result_copies.h"
 #include "sched/director/control/results/result_moves.h"
 #include "sched/director/control/results/sole_copies.h"
-#include "sched/director/control/role/schema_upgrade.h"
 #include "sched/director/control/role/standbys.h"
 #include "sched/director/control/workers/announce.h"
 #include "sched/director/control/workers/drains.h"
@@ -172,15 +171,14 @@ static bool admin_state_equal(const struct worker_admin_state *a,
 	       strcmp(a->reason, b->reason) == 0 && a->author.is_worker == b->author.is_worker;
 }
 
-/* Without a new reason or deadline, the previous one stays. A drain must work during an upgrade too,
- * so the response tells the client if its reason could not be stored. */
+/* Without a new reason or deadline, the previous one stays. */
 static void take_out_of_service(const struct director *d, struct worker_admin_state *admin,
 				const struct worker_admin_request *args,
 				const struct principal *caller)
 {
 	const struct worker_admin_state before = *admin;
 	const bool is_worker = caller->role == ACCESS_VIEWER; /* see authorize_worker_action() */
-	/* A drain from before SCHEMA_DRAINS has no author, and counts as an admin's. */
+	/* The author is absent in older records. Such a drain counts as an admin's. */
 	const bool keeps_author =
 		is_worker && before.mode != WORKER_ADMIN_ENABLED && !before.author.is_worker;
 
@@ -192,9 +190,9 @@ static void take_out_of_service(const struct director *d, struct worker_admin_st
 		admin->drain_deadline_us = d->wall_us + args->deadline_ms * 1000;
 	if (keeps_author && before.author.time_us != 0)
 		return; /* the admin's reason stays */
-	if (args->reason[0] != '\0' && schema_upgrade_reached(d, SCHEMA_WORKER_REASONS))
+	if (args->reason[0] != '\0')
 		snprintf(admin->reason, sizeof(admin->reason), "%s", args->reason);
-	if (keeps_author || !schema_upgrade_reached(d, SCHEMA_DRAINS))
+	if (keeps_author)
 		return;
 	admin->author.is_worker = is_worker;
 	if (admin_state_equal(&before, admin))
@@ -412,8 +410,8 @@ static void format_loss(const struct held_results *results, bool powered_off,
 
 	snprintf(text, RPC_ERROR_MAX,
 		 "cannot remove %.64s: it has the only copy of %zu job result(s). Start it and run "
-		 "`witan node leave` there, or force the removal to give them up (--force, from "
-		 "0.5.0 on). %sThe jobs:",
+		 "`witan node leave` there, or force the removal to give them up (--force). "
+		 "%sThe jobs:",
 		 results->name, count,
 		 powered_off ? "If it had running jobs, they count as lost now, and may restart "
 			       "elsewhere. "
@@ -487,12 +485,6 @@ void rpc_handle_worker_admin(struct director *d, const struct rpc_request *reque
 		reply_refuse(d, reply, EXIT_DENIED, reason);
 		return;
 	}
-	if (!schema_upgrade_reached(d, SCHEMA_ADMIN_STATE) && args.action != WORKER_ACTION_QUERY) {
-		reply_refuse(d, reply, EXIT_NO_DIRECTOR,
-			     "this action needs a newer version on every scheduler: see `witan "
-			     "director -o wide`");
-		return;
-	}
 	if (args.action == WORKER_ACTION_REMOVE && announce_awaits_worker(d, worker)) {
 		reply_refuse(d, reply, EXIT_NO_DIRECTOR, ERROR_WORKERS_AWAITED);
 		return;
@@ -553,9 +545,6 @@ void rpc_handle_worker_results(struct director *d, const struct rpc_request *req
 	if (args.action == WORKER_ACTION_QUERY)
 		results.ungathered =
 			bytes_of(sweeps, ungathered_list(d, worker->id, sweeps) * sizeof(*sweeps));
-	/* The caller may power the worker off before its next reminder. */
-	if (worker_entry_is_draining(worker))
-		result_moves_ask_old_worker(d, worker);
 	/* A leave waits for as long as it hears that an audit is pending. */
 	if (args.action == WORKER_ACTION_LEAVE && held_results_are_pending(&results) &&
 	    !result_moves_can_commit(d))

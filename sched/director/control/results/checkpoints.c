@@ -5,7 +5,6 @@
 #include "sched/director/control/context.h"
 #include "sched/director/control/results/result_copies.h"
 #include "sched/director/control/results/result_rule.h"
-#include "sched/director/control/role/schema_upgrade.h"
 #include "sched/director/control/txn.h"
 
 struct checkpoints_state {
@@ -66,32 +65,28 @@ bool checkpoints_prepare_task(const struct director *d, const struct job_entry *
 	return true;
 }
 
-static enum checkpoint_outcome outcome_of(const struct director *d,
-					  const struct copy_outcome *outcome)
+static enum checkpoint_outcome outcome_of(const struct copy_outcome *outcome)
 {
 	const enum copy_state state = outcome->state;
 
 	if (copy_state_is_stored(state))
 		return CHECKPOINT_STORED;
-	if (state == COPY_NO_QUOTA && schema_upgrade_reached(d, SCHEMA_RETENTION))
+	if (state == COPY_NO_QUOTA)
 		return outcome->exceeds_owner_limit ? CHECKPOINT_OVER_OWNER_LIMIT
 						    : CHECKPOINT_OVER_FILES_MAX;
-	if (state == COPY_NO_QUOTA)
-		return CHECKPOINT_NO_QUOTA;
 	if (state == COPY_DISK_FAILED)
 		return CHECKPOINT_DISK_FAILED;
-	if (state == COPY_DAMAGED && schema_upgrade_reached(d, SCHEMA_CHECKSUMS))
+	if (state == COPY_DAMAGED)
 		return CHECKPOINT_DAMAGED;
 	return CHECKPOINT_NOT_SAVED;
 }
 
-static void record_outcome(const struct director *d, struct job *job,
-			   const struct copy_outcome *outcome)
+static void record_outcome(struct job *job, const struct copy_outcome *outcome)
 {
 	struct job_checkpoint *checkpoint = &job->checkpoint;
 
 	checkpoint->checked_attempt = job->attempt;
-	checkpoint->outcome = outcome_of(d, outcome);
+	checkpoint->outcome = outcome_of(outcome);
 	if (checkpoint->outcome == CHECKPOINT_STORED) {
 		checkpoint->blob = outcome->blob;
 		checkpoint->attempt = job->attempt;
@@ -106,7 +101,7 @@ static void record_save_failure(struct director *d, struct job *job, enum save_f
 		[SAVE_FAILURE_IO] = CHECKPOINT_SAVE_IO_ERROR,
 	};
 
-	if (failure == SAVE_FAILURE_NONE || !schema_upgrade_reached(d, SCHEMA_RETENTION))
+	if (failure == SAVE_FAILURE_NONE)
 		return;
 	job->checkpoint.outcome = outcomes[failure];
 	outbox_log(d->outbox, LOG_LEVEL_WARN, "checkpoint was not saved: job=%s why=\"%s\"",
@@ -121,7 +116,7 @@ static void finish_first_try(struct director *d, struct job_entry *entry,
 	/* The worker's next report starts another task. */
 	if (outcome->state == COPY_UNREACHABLE || !read_unchecked(d, entry, &job))
 		return;
-	record_outcome(d, &job, outcome);
+	record_outcome(&job, outcome);
 	if (job.checkpoint.outcome == CHECKPOINT_NOT_SAVED)
 		record_save_failure(d, &job, entry->save_failure);
 	/* Its user decides whether the job starts from nothing. */
@@ -153,7 +148,7 @@ static void finish_later_try(struct director *d, struct job_entry *entry,
 	if (outcome.state == COPY_LOST)
 		outcome.state = COPY_DAMAGED; /* it did exist */
 	if (outcome.state != COPY_UNREACHABLE)
-		record_outcome(d, &job, &outcome);
+		record_outcome(&job, &outcome);
 	if (is_awaited) {
 		/* An absent worker must not hold up the retry of an array's other elements. */
 		const bool may_wait = outcome.state != COPY_UNREACHABLE || !job_is_element(&job);

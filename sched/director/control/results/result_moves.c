@@ -7,22 +7,11 @@
 #include "sched/director/control/results/checkpoints.h"
 #include "sched/director/control/results/result_retention.h"
 #include "sched/director/control/role/failover.h"
-#include "sched/director/control/role/schema_upgrade.h"
 #include "sched/director/control/role/wall_clock.h"
 #include "sched/director/control/txn.h"
 #include "sched/job/records/result_sources.h"
 #include "sched/proto/results/held_results.h"
 #include "sched/proto/results/result_moves.h"
-
-void result_moves_ask_old_worker(struct director *d, const struct worker_entry *worker)
-{
-	const struct held_results_request list_only = {0};
-
-	if (worker->schema_version >= SCHEMA_RETENTION || !worker_entry_is_accepted(worker))
-		return;
-	outbox_request(d->outbox, &worker->peer, PURPOSE_RPC, DIRECTOR_REQUEST_ID, RPC_NODE_RESULTS,
-		       ENCODE_BODY(d, held_results_request_encode, &list_only));
-}
 
 void result_moves_handle_response(struct director *d, const struct event *event)
 {
@@ -41,28 +30,17 @@ void result_moves_handle_response(struct director *d, const struct event *event)
 		worker->held_no_results_us = txn_last_stamp(d);
 }
 
-static bool are_all_done(const struct result_moves *moves)
-{
-	for (uint32_t i = 0; i < moves->count; i++)
-		if (moves->items[i].state != MOVE_DONE)
-			return false;
-	return true;
-}
-
-static void send_states(struct director *d, const struct worker_entry *worker,
-			const struct peer *to, struct result_moves *moves)
+static void send_states(struct director *d, const struct peer *to, struct result_moves *moves)
 {
 	moves->fence = d->fence;
 	outbox_frame(d->outbox, to, PURPOSE_RPC, FRAME_MOVE_STATES, 0,
 		     ENCODE_BODY(d, result_moves_encode, moves));
-	if (are_all_done(moves))
-		result_moves_ask_old_worker(d, worker);
 }
 
 void result_moves_remind(struct director *d, const struct worker_entry *worker)
 {
-	if (worker_entry_is_accepted(worker) && worker->schema_version >= SCHEMA_CHECKPOINTS)
-		send_states(d, worker, &worker->peer, &(struct result_moves){0});
+	if (worker_entry_is_accepted(worker))
+		send_states(d, &worker->peer, &(struct result_moves){0});
 }
 
 static enum move_state state_of_copy(const struct director *d, struct attempt attempt)
@@ -96,42 +74,22 @@ static enum move_state current_state(struct director *d, struct job_entry *entry
 	return state;
 }
 
-/* A worker before 0.5.0 cannot decode MOVE_UNREACHABLE. */
-static enum move_state state_for_old_worker(const struct director *d, struct attempt attempt)
-{
-	const enum move_state state = state_of_copy(d, attempt);
-
-	return state == MOVE_UNREACHABLE ? MOVE_PENDING : state;
-}
-
 static bool needs_copy(const struct director *d, const struct job_entry *entry)
 {
 	return results_are_promised(d, entry) ||
 	       (entry->replicate && results_fate(d, entry) == RESULTS_CONFIRMED);
 }
 
-static enum move_state state_for_worker(struct director *d, struct job_entry *entry,
-					const struct result_move *move,
-					const struct worker_entry *worker)
-{
-	return worker->schema_version >= SCHEMA_MOVE_RETRIES
-		       ? current_state(d, entry, move)
-		       : state_for_old_worker(d, move->attempt);
-}
-
 static enum move_state move_interim(struct director *d, struct job_entry *entry,
-				    const struct result_move *move,
-				    const struct worker_entry *worker)
+				    const struct result_move *move)
 {
 	const bool runs_again = job_state_is_assigned(entry->state);
 	struct result_copy copy;
 
-	if (!schema_upgrade_reached(d, SCHEMA_RETENTION))
-		return MOVE_DONE;
 	if (runs_again && result_copy_find(d->map, move->attempt, &copy))
 		return MOVE_DONE; /* whatever the outcome, because the new attempt has the files */
 	result_copies_move_interim(d, entry);
-	const enum move_state state = state_for_worker(d, entry, move, worker);
+	const enum move_state state = current_state(d, entry, move);
 
 	/* Staying repairs no archive, and the checkpoint too is only on the director. */
 	return state == MOVE_UNREADABLE || state == MOVE_NO_SCHEDULER ? MOVE_DONE : state;
@@ -143,8 +101,6 @@ static enum move_state move_results(struct director *d, const struct result_move
 	struct job_entry *entry = job_index_find(&d->jobs, move->attempt.job);
 	struct job job;
 
-	if (!schema_upgrade_reached(d, SCHEMA_CHECKPOINTS))
-		return MOVE_OLD_SCHEMA;
 	if (!entry)
 		return MOVE_DONE;
 	if (!job_entry_is_committed(entry) || txn_read_job(d, entry, &job) != OK)
@@ -159,11 +115,11 @@ static enum move_state move_results(struct director *d, const struct result_move
 	if (!result_sources_include(&job, move->attempt, worker->id))
 		return MOVE_DONE;
 	if (result_sources_are_interim(&job))
-		return move_interim(d, entry, move, worker);
+		return move_interim(d, entry, move);
 	if (!needs_copy(d, entry))
 		return MOVE_DONE;
 	if (wall_clock_expiry_us(d) < job.results_kept_until_us)
-		return state_for_worker(d, entry, move, worker);
+		return current_state(d, entry, move);
 	if (txn_has_capacity(d) && failover_may_commit(d)) {
 		job.results_kept_until_us = d->wall_us + (move->keep_s + UINT64_C(1)) * 1000000;
 		(void)txn_stage_job(d, entry, &job);
@@ -233,5 +189,5 @@ void result_moves_handle_request(struct director *d, const struct event *event)
 	}
 	/* A leave waits for as long as it hears that moves are pending. */
 	if (!is_pending || result_moves_can_commit(d))
-		send_states(d, worker, &event->frame.peer, &moves);
+		send_states(d, &event->frame.peer, &moves);
 }

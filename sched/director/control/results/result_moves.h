@@ -11,7 +11,5 @@ void result_moves_remind(struct director *d, const struct worker_entry *worker);
 /* If not, a node that leaves gets no answer, and so gives up after MOVE_WAIT_US. */
 bool result_moves_can_commit(const struct director *d);
 void result_moves_handle_request(struct director *d, const struct event *event);
-/* A worker before 0.5.0 does not say by itself that it holds no results; see sole_copies.c. */
-void result_moves_ask_old_worker(struct director *d, const struct worker_entry *worker);
 /* A worker's list of its results, under DIRECTOR_REQUEST_ID. */
 void result_moves_handle_response(struct director *d, const struct event *event);

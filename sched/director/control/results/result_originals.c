@@ -6,7 +6,6 @@
 #include "sched/director/control/results/copy_rule.h"
 #include "sched/director/control/results/result_rule.h"
 #include "sched/director/control/txn.h"
-#include "sched/state/schema_version.h"
 
 static const struct worker_entry *attached_worker(const struct director *d, struct id id)
 {
@@ -72,17 +71,11 @@ void original_tell_worker(const struct director *d, const struct result_copy *co
 void original_choose_source(const struct director *d, const struct job *job, bool will_confirm,
 			    struct result_source *source)
 {
-	const struct job_entry *entry = job_index_find(&d->jobs, job->id);
 	const struct worker_entry *worker = attached_worker(d, source->worker);
 	struct result_copy copy = {.state = COPY_PENDING};
 
 	(void)result_copy_find(d->map, source->attempt, &copy);
-	/* An older worker never asks whether an archive may go, so a download has to release it. */
-	if (worker && worker->schema_version < SCHEMA_RETENTION)
-		source->keeps_promise = copy_state_is_outstanding(copy.state) &&
-					(entry->replicate || results_await_dependent(d, entry));
-	else
-		source->keeps_promise = will_confirm;
+	source->keeps_promise = will_confirm;
 	if (!copy_state_is_stored(copy.state))
 		return;
 	source->copy_node = d->config.self;

@@ -14,12 +14,12 @@
 #include "sched/director/control/results/result_originals.h"
 #include "sched/director/control/results/result_quota.h"
 #include "sched/director/control/role/failover.h"
-#include "sched/director/control/role/schema_upgrade.h"
 #include "sched/director/control/txn.h"
 #include "sched/director/control/workers/worker_command.h"
 #include "sched/job/records/attempt_history.h"
 #include "sched/proto/files/job_inputs.h"
 #include "sched/proto/results/result_checks.h"
+#include "sched/state/schema_version.h"
 
 /* For an array with more elements, every worker checks its archives instead. */
 #define NOTIFIED_ELEMENTS_MAX 64u
@@ -44,7 +44,7 @@ static void record_saving_attempt(struct job_checkpoint *checkpoint,
 	/* A first checkpoint may be stored later, without another report. */
 	if (checkpoint->attempt != report->attempt.number && checkpoint->attempt > 0)
 		return;
-	if (report->results_keep_s == 0) { /* a worker before 0.5.0 may have saved some */
+	if (report->results_keep_s == 0) { /* an older spool entry does not say if it saved any */
 		checkpoint->results_attempt = 0;
 		checkpoint->has_no_results = false;
 	} else if (checkpoint->results_attempt == 0) {
@@ -52,13 +52,11 @@ static void record_saving_attempt(struct job_checkpoint *checkpoint,
 	}
 }
 
-void result_retention_record_report(const struct director *d, struct job *job,
-				    const struct attempt_report *report)
+void result_retention_record_report(struct job *job, const struct attempt_report *report)
 {
 	struct job_results *results = &job->results;
 
-	if (job->spec.exec_options.files.download.len == 0 ||
-	    !schema_upgrade_reached(d, SCHEMA_RETENTION))
+	if (job->spec.exec_options.files.download.len == 0)
 		return;
 	job->tracks_results = true;
 	results->keep_s = (uint32_t)max_u64(results->keep_s, report->results_keep_s);
@@ -66,7 +64,7 @@ void result_retention_record_report(const struct director *d, struct job *job,
 		results->bytes = 0; /* the attempt replaces the only archive */
 	results->bytes = max_u64(results->bytes, report->results_bytes);
 	unpacked_files_remove(&results->unpacked, report->attempt.step);
-	if (report->unpacked_directory.len > 0 && schema_upgrade_reached(d, SCHEMA_UNPACKED_FILES))
+	if (report->unpacked_directory.len > 0)
 		unpacked_files_add(&results->unpacked, report->attempt.step,
 				   report->unpacked_directory);
 	if (job->spec.checkpoint[0] != '\0')
@@ -274,7 +272,7 @@ static enum result_state check_archive(struct director *d, const struct worker_e
 	}
 	if (fate != RESULTS_UNCLAIMED)
 		return wanted_state(d, entry, check->attempt, was_sent, worker_keep_s);
-	if (was_sent && has_one_source(&job) && schema_upgrade_reached(d, SCHEMA_RETENTION)) {
+	if (was_sent && has_one_source(&job)) {
 		if (!may_stage(d, entry))
 			return check->state;
 		(void)result_retention_stage(d, entry, &job, RESULTS_CONFIRMED);
@@ -285,31 +283,6 @@ static enum result_state check_archive(struct director *d, const struct worker_e
 
 	/* Only the worker knows of this download. */
 	return next == RESULT_PROMISED ? check->state : next;
-}
-
-/* Below level 8 a download released an archive on its worker, and left no trace in the job's record.
- * Record it now, unless a copy or the archive's age may be why it was released. Returns false if that
- * has to be tried again. */
-static bool adopt_release(struct director *d, const struct worker_entry *worker,
-			  const struct result_check *check, uint32_t worker_keep_s)
-{
-	struct job_entry *entry = job_index_find(&d->jobs, check->attempt.job);
-	struct result_copy copy;
-	struct job job;
-
-	if (check->state != RESULT_RELEASED || !entry || !entry->ended || entry->results_keep_s > 0)
-		return true;
-	if (!schema_upgrade_reached(d, SCHEMA_RETENTION) || !results_await_owner(d, entry) ||
-	    results_have_expired(d, entry, worker_keep_s))
-		return true;
-	if (entry->replicate || result_copy_find(d->map, check->attempt, &copy))
-		return true;
-	if (!may_stage(d, entry))
-		return false;
-	if (txn_read_job(d, entry, &job) == OK && id_equal(job.worker, worker->id) &&
-	    has_one_source(&job) && result_sources_include(&job, check->attempt, worker->id))
-		(void)result_retention_stage(d, entry, &job, RESULTS_CONFIRMED);
-	return true;
 }
 
 static void send_states(struct director *d, const struct worker_entry *worker,
@@ -345,8 +318,6 @@ void result_retention_handle_checks(struct director *d, const struct event *even
 	    result_checks_decode(event->frame.body, &checks) != OK)
 		return;
 	result_quota_set_room(d, worker, &checks.room);
-	if (checks.holds_nothing)
-		worker->held_no_results_us = txn_last_stamp(d);
 	for (uint32_t i = 0; i < checks.count; i++) {
 		const struct result_check *check = &checks.items[i];
 		struct result_check next = {.attempt = check->attempt,
@@ -354,8 +325,6 @@ void result_retention_handle_checks(struct director *d, const struct event *even
 						    check_archive(d, worker, check, checks.keep_s)};
 
 		add_details(d, check, &next);
-		if (!adopt_release(d, worker, check, checks.keep_s))
-			answer.check_again = CHECK_STORED;
 		if (next.state != check->state || next.owner != 0)
 			answer.items[answer.count++] = next;
 	}
@@ -371,16 +340,9 @@ static void notify_source(struct director *d, const struct job_entry *entry,
 
 	if (!worker || !worker_entry_is_accepted(worker) || state == RESULT_PROMISED)
 		return;
-	if (worker->schema_version >= SCHEMA_RETENTION)
-		send_states(d, worker,
-			    &(struct result_checks){
-				    .count = 1,
-				    .items = {{.attempt = source->attempt, .state = state}}});
-	else
-		results_request_chunk(
-			&worker->peer, PURPOSE_RPC, 0,
-			(struct results_chunk){worker->id, source->attempt, 0, RESULTS_RELEASE},
-			d->outbox);
+	send_states(d, worker,
+		    &(struct result_checks){
+			    .count = 1, .items = {{.attempt = source->attempt, .state = state}}});
 }
 
 static void notify_job(struct director *d, const struct job_entry *entry)
@@ -405,8 +367,7 @@ static void notify_last_worker(struct director *d, const struct job_entry *entry
 		return;
 	const struct worker_entry *worker = worker_table_find(&d->workers, last.worker);
 
-	if (worker && worker_entry_is_accepted(worker) &&
-	    worker->schema_version >= SCHEMA_RETENTION)
+	if (worker && worker_entry_is_accepted(worker))
 		send_states(d, worker, &(struct result_checks){.check_again = CHECK_PROMISED});
 }
 
@@ -415,7 +376,7 @@ static void notify_all_workers(struct director *d, enum check_scope scope)
 	for (uint32_t i = 0; i < d->workers.count; i++) {
 		const struct worker_entry *worker = d->workers.entries[i];
 
-		if (worker_entry_is_accepted(worker) && worker->schema_version >= SCHEMA_RETENTION)
+		if (worker_entry_is_accepted(worker))
 			send_states(d, worker, &(struct result_checks){.check_again = scope});
 	}
 }
@@ -533,8 +494,7 @@ static void send_deliveries(struct director *d, const struct source_list *list)
 		       states.count < RESULT_CHECKS_MAX)
 			states.items[states.count++] = (struct result_check){
 				.attempt = list->items[i++].attempt, .state = RESULT_SENT};
-		if (worker && worker_entry_is_accepted(worker) &&
-		    worker->schema_version >= SCHEMA_RETENTION)
+		if (worker && worker_entry_is_accepted(worker))
 			send_states(d, worker, &states);
 	}
 }
@@ -573,11 +533,10 @@ static bool release_input(struct director *d, const struct job *dependent,
 	if (!has_received_inputs(dependent))
 		return true;
 	const bool took_all_files = input->path.len == 0;
-	const bool may_confirm = took_all_files && schema_upgrade_reached(d, SCHEMA_RETENTION);
 
-	if (may_confirm && !may_stage(d, entry))
+	if (took_all_files && !may_stage(d, entry))
 		return false;
-	if (may_confirm && txn_read_job(d, entry, &job) == OK &&
+	if (took_all_files && txn_read_job(d, entry, &job) == OK &&
 	    strcmp(OWNER_OF(d->map, &job).key, OWNER_OF(d->map, dependent).key) == 0)
 		(void)result_retention_stage(d, entry, &job, RESULTS_CONFIRMED);
 	else

@@ -12,8 +12,7 @@ struct director;
 extern const struct director_module result_retention_module;
 
 /* Add what the worker says about an attempt's results to `job`. */
-void result_retention_record_report(const struct director *d, struct job *job,
-				    const struct attempt_report *report);
+void result_retention_record_report(struct job *job, const struct attempt_report *report);
 /* Call before job_retry(), which forgets that the owner has released the results. */
 void result_retention_record_retry(const struct director *d, struct job *job);
 /* Record RESULTS_CONFIRMED or RESULTS_DELETED for an ended job, whose entry is committed. */

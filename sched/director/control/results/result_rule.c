@@ -40,7 +40,7 @@ bool results_are_released(const struct director *d, const struct job_entry *entr
 	return fate == RESULTS_CONFIRMED || fate == RESULTS_DELETED;
 }
 
-/* `default_keep_s` stands in for that of a worker before 0.5.0. */
+/* `default_keep_s` applies if the record has none. */
 static uint64_t expiry_us(const struct director *d, const struct job_entry *entry,
 			  uint64_t default_keep_s)
 {

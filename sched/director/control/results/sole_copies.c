@@ -8,7 +8,6 @@
 #include "sched/director/control/results/result_copies.h"
 #include "sched/director/control/results/result_originals.h"
 #include "sched/director/control/results/result_retention.h"
-#include "sched/director/control/role/schema_upgrade.h"
 #include "sched/director/control/role/standbys.h"
 #include "sched/director/control/txn.h"
 #include "sched/job/records/result_sources.h"
@@ -70,25 +69,11 @@ static bool is_stored(const struct result_copy *copy)
 	return copy->needed && copy_state_is_stored(copy->state);
 }
 
-/* A record from below level 8 does not say whether the job saved results, or whether they were
- * fetched. Its worker settles that if it has held none since the job ended. */
-static bool is_known_to_lack(const struct director *d, const struct worker_entry *worker,
-			     const struct job_entry *entry)
-{
-	if (!worker || !entry->ended || entry->results_keep_s > 0)
-		return false;
-	/* For these, the worker may have promised a released archive again. */
-	if (entry->has_checkpoint || results_await_dependent(d, entry))
-		return false;
-	return entry->ended_us <= worker->held_no_results_us;
-}
-
 /* MOVE_DONE if the archive does not depend on the node. */
 static enum move_state state_of_source(const struct search *search, const struct job_entry *entry,
 				       const struct result_source *source)
 {
-	const bool was_saved_here = id_equal(source->worker, search->node->id) &&
-				    !is_known_to_lack(search->d, search->node, entry);
+	const bool was_saved_here = id_equal(source->worker, search->node->id);
 	struct result_copy copy = {.state = COPY_PENDING};
 
 	(void)result_copy_find(search->d->map, source->attempt, &copy);
@@ -126,8 +111,7 @@ static bool has_promised_results(const struct director *d, const struct job_entr
 
 	if (entry->ended)
 		return results_are_promised(d, entry) || results_stay_unpacked(d, entry);
-	return entry->has_checkpoint && entry->attempt > 0 &&
-	       schema_upgrade_reached(d, SCHEMA_RETENTION) && txn_read_job(d, entry, &job) == OK &&
+	return entry->has_checkpoint && entry->attempt > 0 && txn_read_job(d, entry, &job) == OK &&
 	       result_sources_await_attempt(&job);
 }
 
@@ -235,10 +219,7 @@ static uint32_t mark_sources(struct director *d, const struct job_entry *entry, 
 		(void)result_copy_find(d->map, sources[i].attempt, &copy);
 		if (is_lost(&sources[i], &copy) || is_stored(&copy))
 			continue;
-		struct worker_entry *worker = worker_table_find(&d->workers, sources[i].worker);
-
-		if (!is_known_to_lack(d, worker, entry))
-			mark_worker(worker, keep_s);
+		mark_worker(worker_table_find(&d->workers, sources[i].worker), keep_s);
 		is_unreachable = is_unreachable || result_copy_is_pinned(&copy);
 	}
 	return is_unreachable ? keep_s : 0;

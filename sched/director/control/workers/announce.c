@@ -5,8 +5,7 @@
 #include "sched/director/control/context.h"
 
 #define ANNOUNCE_RETRY_US UINT64_C(1000000)
-/* Clients of release 0.3.0 repeat a removal for only 4 s. */
-#define ATTACH_WAIT_US (3 * ANNOUNCE_RETRY_US)
+#define ATTACH_WAIT_US    (3 * ANNOUNCE_RETRY_US)
 
 struct announce_state {
 	bool broadcasting;

@@ -53,8 +53,9 @@ static void send_response(struct director *d, const struct peer *peer, uint64_t 
 					   .lease_ms = d->config.lease_ms,
 					   .serial = serial};
 
-	response.moves_results = worker && worker->schema_version >= SCHEMA_CHECKPOINTS;
-	response.checks_results = worker && worker->schema_version >= SCHEMA_RETENTION;
+	/* UPGRADE_FROM(0.6.0): its worker still tests these three flags. */
+	response.moves_results = true;
+	response.checks_results = true;
 	response.knows_joins_drained = true;
 	response.has_no_attempts = worker && worker->keeper_problem && !worker_jobs_first(worker);
 	snprintf(response.reason, sizeof(response.reason), "%s", reason);
@@ -268,6 +269,29 @@ static void record_keeper_problem(struct worker_entry *worker, const struct atta
 	worker->keeper_problem = strdup(attach->self_test.detail);
 }
 
+static void log_refusal(struct director *d, const struct worker_entry *worker, struct id node,
+			const char *reason)
+{
+	char name[NAME_MAX_LEN + 1];
+
+	outbox_log(d->outbox, LOG_LEVEL_WARN, "worker refused: id=%s name=%s why=\"%s\"",
+		   id_text(node).s, worker ? worker_entry_name(worker, name) : "-", reason);
+}
+
+/* Its attempts stay assigned until their leases expire, as if the worker were unreachable. */
+static void refuse_old_worker(struct director *d, struct worker_entry *worker,
+			      const struct peer *peer, uint64_t serial)
+{
+	char reason[sizeof((struct attach_response){0}.reason)];
+
+	snprintf(reason, sizeof(reason), "the node's witan is older than %s, and must be upgraded",
+		 schema_version_release(SCHEMA_OLDEST));
+	send_response(d, peer, serial, reason);
+	if (!worker->was_refused_as_old)
+		log_refusal(d, worker, worker->id, reason);
+	worker->was_refused_as_old = true;
+}
+
 void attach_handle_request(struct director *d, const struct event *event)
 {
 	const struct peer *peer = &event->frame.peer;
@@ -286,6 +310,10 @@ void attach_handle_request(struct director *d, const struct event *event)
 		memcpy(worker->name, attach.name, sizeof(worker->name));
 		text_sanitize(worker->name, false);
 	}
+	if (worker && attach.schema_version < SCHEMA_OLDEST) {
+		refuse_old_worker(d, worker, peer, attach.serial);
+		return;
+	}
 	reason = worker ? check_attach(d, worker, &attach) : "there are too many workers";
 	if (worker && attach.lacks_keeper)
 		record_keeper_problem(worker, &attach);
@@ -293,35 +321,17 @@ void attach_handle_request(struct director *d, const struct event *event)
 		send_response(d, peer, attach.serial, reason);
 		/* The worker retries every second, so log each reason once. */
 		if (!worker || worker->attach_error != reason)
-			outbox_log(d->outbox, LOG_LEVEL_WARN,
-				   "worker refused: id=%s name=%s why=\"%s\"",
-				   id_text(attach.node).s,
-				   worker ? worker_entry_name(worker, name) : "-", reason);
+			log_refusal(d, worker, attach.node, reason);
 		if (worker)
 			worker->attach_error = reason;
 		return;
 	}
 	worker->attach_error = NULL;
+	worker->was_refused_as_old = false;
 	registered = worker->registered;
 	unchanged = worker_entry_is_accepted(worker) && worker->boot == attach.boot &&
 		    worker->slots == attach.slots;
 	rebooted = registered && memcmp(worker->machine_boot, attach.machine_boot, 16) != 0;
-	if (attach.schema_version < SCHEMA_WORKLOADS)
-		attach.capabilities &= EXEC_CAPS_BASIC;
-	if (attach.schema_version < SCHEMA_UPLOAD_PARTS)
-		attach.capabilities &= ~(uint32_t)EXEC_CAP_UPLOAD_PARTS;
-	if (attach.schema_version < SCHEMA_CHECKPOINTS)
-		attach.capabilities &= ~(uint32_t)EXEC_CAP_CHECKPOINTS;
-	if (attach.schema_version < SCHEMA_OUTAGE_GRACE)
-		attach.capabilities &= ~(uint32_t)EXEC_CAP_LEASE_TERMS;
-	if (attach.schema_version < SCHEMA_SUPERVISION)
-		attach.capabilities &= ~(uint32_t)EXEC_CAP_SUPERVISION;
-	if (attach.schema_version < SCHEMA_PLANNING)
-		attach.capabilities &= ~(uint32_t)EXEC_CAP_SET_TIMEOUT;
-	if (attach.schema_version < SCHEMA_RETENTION)
-		attach.capabilities &= ~(uint32_t)EXEC_CAP_CONFIRM_TIMEOUT;
-	if (attach.schema_version < SCHEMA_PACK_HEADS)
-		attach.capabilities &= ~(uint32_t)EXEC_CAP_PACK_HEADS;
 	resized = !resources_equal(&worker->capacity, &attach.capacity);
 	job_index_resize_worker(&d->jobs, worker, &attach.capacity);
 	if (!worker_entry_is_attached(worker) || worker->capabilities != attach.capabilities)
@@ -334,7 +344,6 @@ void attach_handle_request(struct director *d, const struct event *event)
 	else
 		drains_inherit(d, worker, attach.joins_drained);
 	result_quota_set_room(d, worker, &attach.result_room);
-	worker->held_no_results_us = attach.holds_nothing ? txn_last_stamp(d) : 0;
 	if (worker->absence.since_us || worker_entry_is_draining(worker))
 		worker_admin_check_now(d);
 	compare_settings(d, worker, &attach);

@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "sched/director/control/context.h"
-#include "sched/director/control/role/schema_upgrade.h"
 #include "sched/director/control/workers/worker_registry.h"
 #include "sched/job/records/state_key.h"
 
@@ -76,7 +75,7 @@ void drains_stage(struct director *d, const char *name, const struct worker_admi
 	const struct drain_record record = {.admin = *admin};
 	struct bytes value;
 
-	if (name[0] == '\0' || !schema_upgrade_reached(d, SCHEMA_DRAINS))
+	if (name[0] == '\0')
 		return;
 	d->drains->token = batch->token;
 	if (admin->mode == WORKER_ADMIN_ENABLED) {
@@ -177,11 +176,8 @@ static bool take_drain_of_name(const struct director *d, struct worker_entry *wo
 static void drain_on_joining(const struct director *d, struct worker_admin_state *admin)
 {
 	worker_admin_drain(admin);
-	if (schema_upgrade_reached(d, SCHEMA_WORKER_REASONS))
-		snprintf(admin->reason, sizeof(admin->reason), JOINED_DRAINED_REASON);
-	if (schema_upgrade_reached(d, SCHEMA_DRAINS))
-		admin->author =
-			(struct worker_admin_author){.time_us = d->wall_us, .is_worker = true};
+	snprintf(admin->reason, sizeof(admin->reason), JOINED_DRAINED_REASON);
+	admin->author = (struct worker_admin_author){.time_us = d->wall_us, .is_worker = true};
 }
 
 void drains_inherit(struct director *d, struct worker_entry *worker, bool joins_drained)

@@ -1,8 +1,8 @@
 /* Keeps an admin's drain with a machine's name. Here a drain includes a disable.
  *
  * A node that registers or is renamed gets the latest drain of its name; only `node enable` ends that.
- * While a drained worker is registered, its record holds the drain. From SCHEMA_DRAINS, its removal
- * leaves the drain under the key `drain/` + name.
+ * While a drained worker is registered, its record holds the drain. Its removal leaves the drain
+ * under the key `drain/` + name.
  *
  * A name that several machines share identifies none of them, so nothing is inherited or left behind
  * while another node of that name is in service. Nor is a drain that a worker has asked for itself:

@@ -44,8 +44,8 @@ bool launch_tickets_trust_service(const struct director *d, const char *name, co
 		strcmp(OWNER_OF(d->map, &service).key, owner_key) == 0);
 }
 
-/* Root's jobs, and those of a local user who is known only by a uid, as before level 6. That uid may
- * be another person's on the worker, so they run as on a worker without job_account. */
+/* Root's jobs, and those of a local user who is known only by a uid. That uid may be another
+ * person's on the worker, so they run as on a worker without job_account. */
 static bool stays_isolated(const struct job *job)
 {
 	return job->uid == 0 || (!job->owner[0] && !job->account[0]);

@@ -3,7 +3,6 @@
 
 #include "core/base/minmax.h"
 #include "sched/director/control/context.h"
-#include "sched/director/control/role/schema_upgrade.h"
 #include "sched/director/control/workers/announce.h"
 #include "sched/director/control/workers/worker_registry.h"
 
@@ -44,8 +43,7 @@ bool lease_extension_outage_is_announced(const struct director *d)
 
 static bool is_enabled(const struct director *d)
 {
-	return d->config.planned_outage_grace_ms > d->config.lease_ms &&
-	       schema_upgrade_reached(d, SCHEMA_OUTAGE_GRACE);
+	return d->config.planned_outage_grace_ms > d->config.lease_ms;
 }
 
 static void stage_extension(struct director *d, struct worker_entry *worker)
@@ -64,8 +62,6 @@ static bool extend(struct director *d, struct worker_entry *worker)
 		return true;
 	if (!worker_entry_is_attached(worker))
 		return !worker_entry_is_live(worker);
-	if (!(worker->capabilities & EXEC_CAP_LEASE_TERMS))
-		return true;
 	if (worker->extension.phase == EXTENSION_NONE && worker->pending_writes == 0)
 		stage_extension(d, worker);
 	return false;
@@ -74,7 +70,7 @@ static bool extend(struct director *d, struct worker_entry *worker)
 bool lease_extension_announce_outage(struct director *d)
 {
 	const bool is_new = !lease_extension_outage_is_announced(d);
-	uint32_t waiting = 0, too_old = 0, away = 0;
+	uint32_t waiting = 0, away = 0;
 
 	if (!is_enabled(d))
 		return true;
@@ -87,8 +83,6 @@ bool lease_extension_announce_outage(struct director *d)
 		if (is_new && worker->extension.phase != EXTENSION_STAGED)
 			worker->extension.phase = EXTENSION_NONE;
 		waiting += !extend(d, worker);
-		too_old += worker_entry_is_attached(worker) && worker_entry_job_count(worker) > 0 &&
-			   !(worker->capabilities & EXEC_CAP_LEASE_TERMS);
 		away += !worker_entry_is_attached(worker) && worker_entry_job_count(worker) > 0 &&
 			!worker_entry_is_live(worker) && worker->extension.until_us <= d->now_us;
 	}
@@ -98,11 +92,6 @@ bool lease_extension_announce_outage(struct director *d)
 			"jobs on stopped or unreachable nodes get no longer lease for this outage: "
 			"workers=%u",
 			away);
-	if (is_new && too_old > 0)
-		outbox_log(d->outbox, LOG_LEVEL_WARN,
-			   "jobs under a keeper of an earlier release will survive this outage "
-			   "only for lease_s: workers=%u",
-			   too_old);
 	if (is_new && waiting > 0)
 		outbox_log(d->outbox, LOG_LEVEL_INFO,
 			   "extending leases for a planned outage: workers=%u for_s=%u", waiting,
@@ -113,7 +102,7 @@ bool lease_extension_announce_outage(struct director *d)
 bool lease_extension_prepare_stop(struct director *d, struct worker_entry *worker)
 {
 	if (!is_enabled(d) || !worker->is_scheduler || !worker->registered ||
-	    worker_entry_job_count(worker) == 0 || !(worker->capabilities & EXEC_CAP_LEASE_TERMS))
+	    worker_entry_job_count(worker) == 0)
 		return false;
 	if (!worker->restarting) { /* else it has asked before */
 		stage_extension(d, worker);

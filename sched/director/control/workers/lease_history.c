@@ -5,11 +5,13 @@
 
 #include "core/base/minmax.h"
 #include "sched/director/control/context.h"
-#include "sched/director/control/role/schema_upgrade.h"
 #include "sched/director/control/workers/outage_grace.h"
 #include "sched/director/model/worker_group.h"
+#include "sched/state/schema_version.h"
 
 #define UNKNOWN_US UINT64_MAX
+/* Older state lacks the record, however long its attempts have run. */
+#define FIRST_LEVEL_WITH_RECORD 9u
 
 struct lease_history_state {
 	uint64_t written_us;
@@ -23,11 +25,10 @@ static uint32_t longest_lease_ms(const struct director *d, const struct worker_e
 				 max_u64(worker->admin.restart_grace_ms, worker->extension_ms));
 }
 
-static void lease_history_start(struct director *d)
+static void load_record(struct director *d, bool is_known)
 {
 	struct served_record *record = must_calloc(1, sizeof(*record));
 	struct bytes value;
-	bool is_known = schema_upgrade_reached(d, SCHEMA_SERVED);
 
 	if (kv_get(d->map, state_key_prefix(STATE_SERVED), &value) == OK &&
 	    served_record_decode(value, record) != OK)
@@ -81,6 +82,15 @@ static void stage_record(struct director *d, struct pending_batch *batch)
 	free(record);
 }
 
+static void lease_history_start(struct director *d)
+{
+	const bool is_recorded = schema_version_read(d->map) >= FIRST_LEVEL_WITH_RECORD;
+
+	load_record(d, is_recorded);
+	if (!is_recorded && d->workers.groups[0]->active_jobs > 0)
+		stage_record(d, pending_batches_current(&d->batches));
+}
+
 void lease_history_begin(struct director *d, struct pending_batch *batch)
 {
 	if (d->workers.groups[0]->active_jobs > 0)
@@ -120,7 +130,7 @@ void lease_history_note_grant(struct director *d, struct worker_entry *worker)
 	}
 	worker->last_grant.own_us = d->now_us;
 	worker->last_grant.lease_ms = longest_lease_ms(d, worker);
-	if (!has_long_attempt || !schema_upgrade_reached(d, SCHEMA_SERVED))
+	if (!has_long_attempt)
 		return;
 	if (previous_us != UNKNOWN_US &&
 	    previous_us + SERVED_INTERVAL_US < d->lease_history->written_us)

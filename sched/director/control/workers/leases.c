@@ -8,7 +8,6 @@
 #include "sched/director/control/results/result_copies.h"
 #include "sched/director/control/role/failover.h"
 #include "sched/director/control/role/read_fence.h"
-#include "sched/director/control/role/schema_upgrade.h"
 #include "sched/director/control/workers/announce.h"
 #include "sched/director/control/workers/lease_extension.h"
 #include "sched/director/control/workers/outage_grace.h"
@@ -133,16 +132,13 @@ static void send_grant(struct director *d, struct worker_entry *worker, struct l
 {
 	AUTO_BUFFER graces = BUFFER_INIT(ATTEMPT_GRACES_BYTES);
 
-	if (worker->capabilities & EXEC_CAP_LEASE_TERMS) {
-		lease->wall_us = d->wall_us;
-		lease->terms = build_terms(d, worker, &graces);
-		lease->may_leave =
-			worker_entry_job_count(worker) == 0 && id_is_none(worker->holds[0].job) &&
-			id_is_none(worker->holds[1].job) && !worker_entry_is_disabled(worker) &&
-			!worker_entry_is_draining(worker) &&
-			!reboot_state_takes_no_jobs(worker->reboot.state) &&
-			!result_copies_may_need(d, worker) && failover_may_assign(d);
-	}
+	lease->wall_us = d->wall_us;
+	lease->terms = build_terms(d, worker, &graces);
+	lease->may_leave = worker_entry_job_count(worker) == 0 &&
+			   id_is_none(worker->holds[0].job) && id_is_none(worker->holds[1].job) &&
+			   !worker_entry_is_disabled(worker) && !worker_entry_is_draining(worker) &&
+			   !reboot_state_takes_no_jobs(worker->reboot.state) &&
+			   !result_copies_may_need(d, worker) && failover_may_assign(d);
 	outbox_frame(d->outbox, &worker->peer, PURPOSE_RPC, FRAME_LEASE_GRANT, 0,
 		     ENCODE_BODY(d, lease_grant_encode, lease));
 	lease_history_note_grant(d, worker);
@@ -155,8 +151,7 @@ static void send_grant(struct director *d, struct worker_entry *worker, struct l
 static bool stage_restart_grace(struct director *d, struct worker_entry *worker, uint64_t sent_us)
 {
 	const bool is_extended = lease_extension_prepare_stop(d, worker);
-	const bool has_grace = schema_upgrade_reached(d, SCHEMA_ADMIN_STATE) &&
-			       d->config.restart_grace_ms > d->config.lease_ms;
+	const bool has_grace = d->config.restart_grace_ms > d->config.lease_ms;
 
 	if (!has_grace && !is_extended)
 		return false;

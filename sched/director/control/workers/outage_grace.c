@@ -4,7 +4,6 @@
 #include <sys/param.h>
 
 #include "sched/director/control/context.h"
-#include "sched/director/control/role/schema_upgrade.h"
 #include "sched/job/records/state_key.h"
 
 struct outage_grace_state {
@@ -149,12 +148,8 @@ void outage_grace_update(struct director *d, const struct worker_entry *worker)
 {
 	struct outage_grace_state *state = d->outage_grace;
 
-	if (!schema_upgrade_reached(d, SCHEMA_OUTAGE_GRACE))
-		return;
 	if (state->token == 0)
 		lower_if_due(d);
-	if (!(worker->capabilities & EXEC_CAP_LEASE_TERMS))
-		return;
 	for (const struct job_entry *entry = worker_jobs_first(worker); entry && state->token == 0;
 	     entry = worker_jobs_next(entry))
 		if (gains_enough(d, entry))

@@ -7,7 +7,6 @@
 #include "sched/auth/records.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/role/failover.h"
-#include "sched/director/control/role/schema_upgrade.h"
 
 static struct state_key key_of(const struct pause_record *record)
 {
@@ -80,7 +79,7 @@ bool pause_records_store(struct director *d, uint64_t before_us)
 	struct bytes name, value;
 	bool has_written = false;
 
-	if (!schema_upgrade_reached(d, SCHEMA_PAUSES) || failover_check_writable(d))
+	if (failover_check_writable(d))
 		return false;
 	while (records_next(d->map, STATE_PAUSE, &cursor, &name, &value)) {
 		if (is_in_force(d, value, before_us))

@@ -3,7 +3,6 @@
 
 #include "core/base/codec.h"
 #include "sched/director/control/context.h"
-#include "sched/director/control/role/schema_upgrade.h"
 #include "sched/director/control/role/standbys.h"
 #include "sched/job/records/state_key.h"
 
@@ -56,7 +55,7 @@ void removals_stage(struct director *d, const struct worker_entry *node,
 	};
 	struct bytes oldest = {0};
 
-	if (!standbys_is_scheduler(d, node) || !schema_upgrade_reached(d, SCHEMA_REMOVALS))
+	if (!standbys_is_scheduler(d, node))
 		return;
 	if (find_oldest(d, &oldest) >= REMOVALS_MAX)
 		pending_batch_delete(&d->batches, batch, oldest);

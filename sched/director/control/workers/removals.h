@@ -12,7 +12,7 @@
 
 struct director;
 
-/* Does nothing for a plain worker, or below SCHEMA_REMOVALS. */
+/* Does nothing for a plain worker. */
 void removals_stage(struct director *d, const struct worker_entry *node,
 		    struct pending_batch *batch);
 /* Delete the node's record if it has returned. */

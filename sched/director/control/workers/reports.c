@@ -78,7 +78,7 @@ static void record_task_results(struct director *d, struct job_entry *root, stru
 				uint32_t count)
 {
 	for (uint32_t i = 0; i < count; i++)
-		result_retention_record_report(d, job, &reports[i]);
+		result_retention_record_report(job, &reports[i]);
 	struct pending_batch *batch = gangs_record_results(d, root, job, reports, count);
 
 	for (uint32_t i = 0; i < count; i++)
@@ -109,7 +109,7 @@ static void record_result(struct director *d, struct job_entry *entry,
 	if (image_pin_intercept_report(d, entry, &job, report, peer))
 		return;
 	job.failed_trial = failing_workers_observe(d, entry, &job, report);
-	result_retention_record_report(d, &job, report);
+	result_retention_record_report(&job, report);
 	retry_waits_observe_end(entry, may_seek_room(&job, report));
 	if (may_seek_room(&job, report) && failing_workers_add_refuser(d, entry, &job)) {
 		job_requeue(&job, report->reason);
@@ -151,7 +151,7 @@ static void record_drained(struct director *d, struct job_entry *entry,
 						       : "was drained and the deadline passed");
 	if (txn_read_job(d, entry, &job) != OK)
 		return;
-	result_retention_record_report(d, &job, report);
+	result_retention_record_report(&job, report);
 	if (started) {
 		job_attempts_count_loss(d, &job, ATTEMPT_DRAINED);
 		job_mark_drained(&job, report, reason, txn_stamp(d), &d->scratch.step_results);
@@ -162,7 +162,7 @@ static void record_drained(struct director *d, struct job_entry *entry,
 	job_attempts_ack_on_commit(txn_stage_job(d, entry, &job), report->attempt, peer);
 }
 
-/* A restarted agent with a keeper before 0.4.0 reports no time. Unless this director has heard it
+/* A restarted agent may not know when the attempt started. Unless this director has heard it
  * before, the assignment's time stands in until the attempt ends. */
 static void record_start(struct job_entry *entry, const struct attempt_report *report)
 {

@@ -5,7 +5,6 @@
 
 #include "core/base/codec.h"
 #include "sched/director/control/context.h"
-#include "sched/director/control/role/schema_upgrade.h"
 #include "sched/director/control/role/wall_clock.h"
 #include "sched/director/control/txn.h"
 #include "sched/job/records/state_key.h"
@@ -149,8 +148,7 @@ static bool is_enabled(const struct director *d)
 	struct bytes key = state_key_prefix(STATE_SCHEDULER);
 	struct scheduler_record record;
 
-	return schema_upgrade_reached(d, SCHEMA_REMOVALS) &&
-	       (d->scheduler_records->has_made_copies || next_record(d, &key, &record));
+	return d->scheduler_records->has_made_copies || next_record(d, &key, &record);
 }
 
 uint64_t scheduler_records_check(struct director *d)

@@ -6,7 +6,6 @@
 
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/job_numbers.h"
-#include "sched/director/control/role/schema_upgrade.h"
 #include "sched/director/control/txn.h"
 #include "sched/job/parallel_steps.h"
 #include "sched/proto/exec/node_name.h"
@@ -87,21 +86,16 @@ void task_environment_add(const struct task_nodes *nodes, const struct job *job,
 	launch_add(out, "PET_MASTER_PORT=%u", port);
 }
 
-/* Each attempt has other ports, in case a program on the worker has taken the last ones. An older
- * director, which may send some of the tasks, does not know that. */
+/* Each attempt has other ports, in case a program on the worker has taken the last ones. */
 uint32_t task_port_seed(const struct director *d, const struct job *job, uint32_t attempt)
 {
-	const uint32_t number = job_numbers_of(d, job);
-
-	if (!schema_upgrade_reached(d, SCHEMA_COMBINATIONS))
-		return number;
-	return number + PAIR_STRIDE * (attempt - 1);
+	return job_numbers_of(d, job) + PAIR_STRIDE * (attempt - 1);
 }
 
 void task_ports_skip_taken(const struct director *d, const struct worker_entry *worker,
 			   struct job *job)
 {
-	if (!has_tasks(job) || !schema_upgrade_reached(d, SCHEMA_PORT_SHIFTS))
+	if (!has_tasks(job))
 		return;
 	const uint32_t seed = task_port_seed(d, job, job->attempt + 1);
 	bool is_taken[PORT_PAIRS] = {false};

@@ -11,7 +11,6 @@
 #include "sched/director/control/jobs/job_attempts.h"
 #include "sched/director/control/jobs/job_numbers.h"
 #include "sched/director/control/queue/given_back.h"
-#include "sched/director/control/role/schema_upgrade.h"
 #include "sched/director/control/txn.h"
 #include "sched/director/control/workers/announce.h"
 #include "sched/director/control/workers/launch_tickets.h"
@@ -100,13 +99,10 @@ static void build_assignment(struct director *d, const struct worker_entry *work
 	assignment->options.image.outer_words = 0;
 	if (assignment->options.image.reference[0])
 		complete_image(d, job, assignment);
-	/* An older worker only resolves. It would drop the field, which its launch ticket covers. */
-	if (!(worker->capabilities & EXEC_CAP_SUPERVISION))
-		assignment->options.image.awaits_pulls = false;
 }
 
 /* Steps share their directory, the tasks on a node share memory only within one user namespace, a
- * small upload is not a tree, and no other job has a row's files. Such jobs get a copy, as on an older worker. */
+ * small upload is not a tree, and no other job has a row's files. Such jobs get a copy. */
 static void add_overlay(const struct director *d, const struct worker_entry *worker,
 			const struct job *job, struct supervision *supervision)
 {
@@ -127,23 +123,8 @@ static void add_supervision(struct director *d, const struct worker_entry *worke
 			    const struct job *job, struct output_path paths[2],
 			    struct assignment *assignment)
 {
-	struct supervision supervision = launch_supervision(job, job_numbers_of(d, job), paths);
-
-	add_overlay(d, worker, job, &supervision);
-	if (!supervision_any(&supervision))
-		return;
-	/* Until the level has risen, a worker may go back to a version that cannot read the option. */
-	const bool is_offered = (worker->capabilities & EXEC_CAP_SUPERVISION) &&
-				schema_upgrade_reached(d, SCHEMA_SUPERVISION);
-
-	/* A job that needs it is refused rather than run through the shell. */
-	if (is_offered || (job_spec_required_capabilities(&job->spec) & EXEC_CAP_SUPERVISION)) {
-		assignment->options.supervision = supervision;
-		return;
-	}
-	assignment->command =
-		launch_through_shell(&supervision, assignment->command, &d->scratch.command);
-	assignment->options.image.outer_words = LAUNCH_SHELL_WORDS;
+	assignment->options.supervision = launch_supervision(job, job_numbers_of(d, job), paths);
+	add_overlay(d, worker, job, &assignment->options.supervision);
 }
 
 static bool may_send(const struct job_entry *entry)
@@ -166,8 +147,7 @@ static void send_assignment(struct director *d, struct job_entry *entry, const s
 	must(id_equal(job->worker, worker->id));
 	if (!preassign_claim_slot(d, entry))
 		return;
-	const bool large = job_spec_required_capabilities(&job->spec) & EXEC_CAP_LARGE_JOBS;
-	if (large && !outbox_has_space(d->outbox)) {
+	if (job_spec_size(&job->spec) > JOB_TEXT_MAX && !outbox_has_space(d->outbox)) {
 		announce_require_reattach(d, worker); /* the assignment is repeated then */
 		return;
 	}
@@ -175,14 +155,10 @@ static void send_assignment(struct director *d, struct job_entry *entry, const s
 	if (!entry->resolves_image)
 		add_supervision(d, worker, job, paths, &assignment);
 	const char *reason = exec_options_reject_reason(&assignment.options, worker->capabilities);
-	if ((assignment.resources.count > 0 && !resources_any(&worker->capacity)) ||
-	    (large && !(worker->capabilities & EXEC_CAP_LARGE_JOBS)))
-		reason = "the worker's version does not support this job; upgrade it, and drain it "
-			 "to replace its keeper";
+
 	reason = reason ? reason : launch_tickets_refusal(d, worker, job);
 	if (reason && job_entry_is_acknowledged(entry))
 		return; /* the worker has the attempt, and repeats its report */
-	/* An older worker would ignore the options, so refuse on its behalf. */
 	if (reason) {
 		struct attempt_report report = {.kind = REPORT_REFUSED,
 						.attempt = assignment.attempt,
@@ -283,8 +259,7 @@ void worker_command_set_timeout(struct director *d, const struct job_entry *entr
 	const struct timeout_change change = {d->fence, job_entry_attempt(entry), timeout_ms,
 					      serial};
 
-	if (worker_entry_is_accepted(worker) && (worker->capabilities & EXEC_CAP_SET_TIMEOUT) &&
-	    schema_upgrade_reached(d, SCHEMA_PLANNING))
+	if (worker_entry_is_accepted(worker))
 		outbox_frame(d->outbox, &worker->peer, PURPOSE_RPC, FRAME_TIMEOUT, 0,
 			     ENCODE_BODY(d, timeout_change_encode, &change));
 }

@@ -8,7 +8,6 @@
 #include "core/machine/log_event.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/results/sole_copies.h"
-#include "sched/director/control/role/schema_upgrade.h"
 #include "sched/director/control/role/wall_clock.h"
 #include "sched/director/control/txn.h"
 #include "sched/director/control/workers/drains.h"
@@ -121,8 +120,6 @@ uint64_t worker_expiry_check(struct director *d, struct worker_entry *worker)
 	const uint64_t expiry_us = worker_entry_lease_expiry_us(worker, d->config.lease_ms);
 	if (d->now_us < expiry_us)
 		return expiry_us - d->now_us;
-	if (!schema_upgrade_reached(d, SCHEMA_ADMIN_STATE))
-		return RECHECK_US;
 	if (since_us == 0)
 		return mark_absent(d, worker);
 	/* Its removal would let the other reboots go on, as if it had come back. */

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "core/base/minmax.h"
+#include "core/proto/release.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/role/schema_upgrade.h"
 #include "sched/director/control/workers/failing_workers.h"
@@ -13,6 +14,8 @@
 /* Longer than a restart takes, and much shorter than the time for which its jobs go on. */
 #define ABSENT_WITH_JOBS_S  15u
 #define EXPIRY_DELAY_MAX_US (30 * SECOND_US)
+/* Versions differ for a while in every rolling upgrade. */
+#define UPGRADE_LISTED_AFTER_S 30u
 
 struct problem *worker_problems_add(struct problem_list *list, enum problem_kind kind,
 				    const struct worker_entry *worker, const char *detail)
@@ -62,7 +65,7 @@ static bool is_level_held(const struct director *d)
 {
 	const uint32_t level = schema_version_read(d->map);
 
-	if (!d->serving && level == SCHEMA_INITIAL)
+	if (!d->serving && level < SCHEMA_OLDEST)
 		return false; /* it may not have the state yet */
 	return level < schema_upgrade_supported(d) && !schema_upgrade_is_under_way(d);
 }
@@ -82,8 +85,8 @@ static struct version_tally count_workers_at_level(const struct director *d, uin
 	return tally;
 }
 
-/* A scheduler's limit looks like an older version to the director. */
-static void add_held_level(const struct director *d, struct problem_list *list)
+/* A scheduler's limit looks like the previous release to the director. */
+static struct problem *add_held_level(const struct director *d, struct problem_list *list)
 {
 	const uint32_t level = schema_version_read(d->map);
 	const struct version_tally workers = count_workers_at_level(d, level);
@@ -97,48 +100,62 @@ static void add_held_level(const struct director *d, struct problem_list *list)
 			"no higher one",
 			level, workers.count, worker_entry_name(workers.example, name));
 		snprintf(problem->remedy, sizeof(problem->remedy), "upgrade and restart them");
-		return;
+		return problem;
 	}
 	problem = problem_add(
 		list, PROBLEM_UPGRADE_UNFINISHED, PROBLEM_SUBJECT_CLUSTER,
 		"the state stays at level %u because of %sa scheduler's max_state_level "
 		"or an absent voter",
-		level, d->serving ? "" : "an older worker, ");
+		level, d->serving ? "" : "a worker's version, ");
 	snprintf(problem->remedy, sizeof(problem->remedy),
 		 "%s`witan director -o wide` shows which; remove the setting there, or upgrade or "
 		 "remove the voter",
 		 d->serving ? ""
 			    : "`witan status` on the director names such a worker. Otherwise ");
+	return problem;
+}
+
+static bool is_too_old(const struct worker_entry *node)
+{
+	return worker_entry_is_live(node) && release_is_too_old(node->version);
+}
+
+static void list_too_old(const struct worker_entry *node, struct problem_list *list)
+{
+	char name[NAME_MAX_LEN + 1];
+	struct problem *problem =
+		problem_add(list, PROBLEM_UPGRADE_UNFINISHED, worker_entry_name(node, name),
+			    "it runs %s, but nodes older than " RELEASE_OLDEST_PEER " are refused",
+			    node->version);
+
+	problem->node = node->id;
+	snprintf(problem->remedy, sizeof(problem->remedy),
+		 "upgrade witan on that node, and restart it");
 }
 
 static void list_versions(const struct director *d, struct problem_list *list)
 {
-	struct version_tally different = {0}, silent = {0};
-	struct problem *problem;
+	struct version_tally different = {0};
+	struct problem *problem = NULL;
 
 	for (uint32_t i = 0; i < d->workers.count; i++) {
 		const struct worker_entry *node = d->workers.entries[i];
 
-		if (!worker_entry_is_live(node) || (!node->is_worker && !node->is_scheduler) ||
-		    strcmp(node->version, WITAN_VERSION) == 0)
-			continue;
-		count_node(&different, node);
-		if (!node_version_reports_problems(node->version))
-			count_node(&silent, node);
+		if (is_too_old(node))
+			list_too_old(node, list);
+		else if (worker_entry_is_live(node) && (node->is_worker || node->is_scheduler) &&
+			 strcmp(node->version, WITAN_VERSION) != 0)
+			count_node(&different, node);
 	}
 	if (different.count > 0)
-		problem_add(list, PROBLEM_UPGRADE_UNFINISHED, PROBLEM_SUBJECT_CLUSTER,
-			    "%u node(s) do not run " WITAN_VERSION ", such as %s with %s",
-			    different.count, different.example->name, different.example->version);
+		problem = problem_add(list, PROBLEM_UPGRADE_UNFINISHED, PROBLEM_SUBJECT_CLUSTER,
+				      "%u node(s) do not run " WITAN_VERSION ", such as %s with %s",
+				      different.count, different.example->name,
+				      different.example->version);
 	else if (is_level_held(d))
-		add_held_level(d, list);
-	if (silent.count == 0)
-		return;
-	problem = problem_add(list, PROBLEM_UNKNOWN, "older nodes",
-			      "%u node(s), such as %s, are too old to report their own problems",
-			      silent.count, silent.example->name);
-	snprintf(problem->remedy, sizeof(problem->remedy),
-		 "upgrade them; until then, run `witan doctor` there");
+		problem = add_held_level(d, list);
+	if (problem)
+		problem->after_s = UPGRADE_LISTED_AFTER_S;
 }
 
 /* See worker_expiry.c. If that time has passed, something keeps the node, and the time is unknown. */
@@ -240,11 +257,8 @@ static void list_session(const struct director *d, const struct worker_entry *wo
 
 	if (has_stale_jobs(worker))
 		worker_problems_add(list, PROBLEM_STALE_JOBS, worker, "");
-	if (worker_entry_is_attached(worker) && worker->unhealthy && worker->has_node_info &&
-	    !node_version_reports_problems(worker->version))
-		worker_problems_add(list, PROBLEM_WORKER_UNHEALTHY, worker,
-				    worker->self_test_detail ? worker->self_test_detail : "");
-	if (!is_expected(worker) || worker_entry_has_left(worker) || is_down(worker))
+	if (!is_expected(worker) || worker_entry_has_left(worker) || is_down(worker) ||
+	    is_too_old(worker))
 		return;
 	if (status == WORKER_STATUS_DISCONNECTED && !is_in_maintenance(d, worker))
 		worker_problems_add(list, PROBLEM_WORKER_DISCONNECTED, worker, "");

@@ -5,7 +5,6 @@
 
 #include "core/base/must.h"
 #include "sched/director/control/context.h"
-#include "sched/director/control/role/schema_upgrade.h"
 #include "sched/director/control/workers/announce.h"
 #include "sched/job/records/state_key.h"
 #include "sched/job/records/worker_record.h"
@@ -51,8 +50,6 @@ void worker_registry_update_role(struct director *d, struct worker_entry *worker
 
 	if (!worker_entry_is_accepted(worker) || !worker->registered ||
 	    worker->is_working_scheduler == is_working)
-		return;
-	if (!schema_upgrade_reached(d, SCHEMA_WORKER_REASONS))
 		return;
 	worker->is_working_scheduler = is_working;
 	worker_registry_update(d, worker, ON_COMMIT_WORKER_UPDATED);

@@ -33,7 +33,7 @@ static void open_world(struct run *run, uint64_t seed)
 	w->level = SCHEMA_LATEST;
 	world_lead(w, 0);
 	for (int i = 0; i < WORKERS; i++) {
-		w->worker[i].can_hold = EXEC_CAP_FILES | EXEC_CAP_INPUTS;
+		w->worker[i].can_hold = EXEC_CAP_FILES;
 		world_connect(w, i);
 		world_member(w, i, MEMBER_ALIVE);
 	}

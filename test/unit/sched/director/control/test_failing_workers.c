@@ -655,24 +655,6 @@ static void unused_pause_is_forgotten(void **state)
 	assert_false(records_next(t.w->kv, STATE_PAUSE, &cursor, &name, &value));
 }
 
-static void pause_is_not_stored_below_level_8(void **state)
-{
-	struct state_key cursor = {0};
-	struct bytes name, value;
-
-	(void)state;
-	world_close(t.w);
-	t.w = world_open(2000);
-	t.w->level = SCHEMA_PAUSES - 1;
-	world_lead(t.w, 0);
-	start_workers(2);
-	t.broken_for[1] = ALICE;
-	start((struct workload){.count = 100, .run_us = HOUR});
-	run_for(MINUTE);
-	assert_in_range(t.failed[0], 3, 10);
-	assert_false(records_next(t.w->kv, STATE_PAUSE, &cursor, &name, &value));
-}
-
 static void only_worker_is_not_avoided(void **state)
 {
 	(void)state;
@@ -791,7 +773,6 @@ int main(void)
 		cluster_test(trials_spare_a_job_ten_times),
 		cluster_test(cancelled_trial_is_replaced),
 		cluster_test(unused_pause_is_forgotten),
-		cluster_test(pause_is_not_stored_below_level_8),
 		cluster_test(only_worker_is_not_avoided),
 		cluster_test(waiting_ends_when_the_other_workers_are_disabled),
 		cluster_test(retry_waits_for_a_busy_worker),

@@ -72,7 +72,7 @@ static int open_world(void **state)
 	w->director[1] = director_open(&config, w->kv);
 	w->level = SCHEMA_LATEST;
 	world_lead(w, 1);
-	w->worker[0].can_hold = EXEC_CAP_FILES | EXEC_CAP_INPUTS;
+	w->worker[0].can_hold = EXEC_CAP_FILES;
 	world_connect(w, 0);
 	next_outcome = COPY_REPLICATED;
 	task_count = 0;
@@ -421,16 +421,6 @@ static void other_results_are_not_copied(void **state)
 	assert_int_equal(task_count, 0);
 }
 
-static void inputs_need_the_new_schema(void **state)
-{
-	const struct job_spec spec = {.command = BYTES("\x91\xa4true"),
-				      .exec_options.files.inputs.text = BYTES("ab\n")};
-
-	(void)state;
-	assert_int_equal(job_spec_schema_version(&spec), SCHEMA_PIPELINES);
-	assert_non_null(exec_options_reject_reason(&spec.exec_options, EXEC_CAP_FILES));
-}
-
 #define world_test(name) cmocka_unit_test_setup_teardown(name, open_world, close_world)
 
 int main(void)
@@ -450,7 +440,6 @@ int main(void)
 		world_test(an_input_that_is_needed_again_during_an_audit_is_recorded),
 		world_test(releasing_one_step_keeps_the_task_of_another),
 		world_test(other_results_are_not_copied),
-		cmocka_unit_test(inputs_need_the_new_schema),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -100,16 +100,6 @@ static void worker_that_was_already_lost_gets_no_extension(void **state)
 	expect_loss_after(w, LEASE_US);
 }
 
-static void older_keeper_does_not_delay_the_stop(void **state)
-{
-	struct world *w = world_before_outage(state);
-
-	w->worker[0].can_hold = 0;
-	connect_worker(w, "w1");
-	assert_true(announce_outage(w));
-	assert_int_equal(w->worker[0].extension_ms, 0);
-}
-
 static void jobs_start_again_if_the_outage_does_not_come(void **state)
 {
 	struct world *w = world_with_extension(state);
@@ -158,7 +148,6 @@ int main(void)
 		trace_test(extension_counts_until_the_keeper_confirms_its_end),
 		trace_test(confirmed_end_restores_the_lease_for_later_directors),
 		trace_test(worker_that_was_already_lost_gets_no_extension),
-		trace_test(older_keeper_does_not_delay_the_stop),
 		trace_test(queued_step_waits_as_long_as_its_running_sibling),
 		trace_test(power_off_is_forgotten_with_the_role),
 		trace_test(jobs_start_again_if_the_outage_does_not_come),

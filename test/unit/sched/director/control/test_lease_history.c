@@ -57,20 +57,15 @@ static void work_before_a_power_cut_is_charged(void **state)
 
 static void work_from_before_the_level_rose_is_charged(void **state)
 {
-	struct world *w = *state = world_open(100);
+	struct world *w = world_with_running_job(state, "w1", restartable);
+	AUTO_BUFFER level = BUFFER_INIT(16);
 
-	memset(&trace, 0, sizeof(trace));
-	w->level = SCHEMA_SERVED - 1;
-	world_lead(w, 0);
-	connect_worker(w, "w1");
-	submit_job(w, restartable);
 	advance(w, HOUR_US);
-	w->level = SCHEMA_SERVED;
-	world_lead(w, 0);
-	world_pass(w, 3 * LEASE_US / 4);
-	assert_int_equal(schema_version_read(w->kv), SCHEMA_SERVED);
-	cut_power(w, 72 * HOUR_US);
-	assert_in_range(charged_us(w), HOUR_US, HOUR_US + SERVED_INTERVAL_US + 3 * LEASE_US);
+	kv_delete(w->kv, state_key_prefix(STATE_SERVED));
+	assert_int_equal(schema_version_encode(8, &level), OK);
+	assert_int_equal(kv_put(w->kv, schema_version_key(), buffer_bytes(&level)), OK);
+	cut_power(w, MINUTE_US);
+	assert_in_range(charged_us(w), HOUR_US, HOUR_US + MINUTE_US + 3 * LEASE_US);
 }
 
 static void held_job_is_not_charged_while_its_worker_is_off(void **state)

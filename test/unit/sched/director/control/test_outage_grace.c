@@ -82,7 +82,6 @@ static void wait_does_not_grow_with_the_grace_of_other_workers(void **state)
 
 	advance(w, 3 * LEASE_US);
 	disconnect(w, "w1");
-	w->worker[1].can_hold = EXEC_CAP_LEASE_TERMS;
 	w->worker[1].slots = 1;
 	connect_worker(w, "w2");
 	submit_job(w, (struct wanted){.on_lost = ON_LOST_RESTART});
@@ -113,34 +112,6 @@ static void new_director_counts_the_grace_from_its_own_start(void **state)
 	w->director[1]->config.outage_grace_ms = 0;
 	world_fail_over(w);
 	expect_loss_after(w, GRACE_US);
-}
-
-static void older_keeper_gets_no_grace_and_no_longer_wait(void **state)
-{
-	struct world *w = world_with_outage_settings(state);
-
-	w->worker[0].can_hold = 0;
-	connect_worker(w, "w1");
-	advance(w, GRACE_US);
-	assert_int_equal(granted_us(w), 0);
-	disconnect(w, "w1");
-	expect_loss_after(w, LEASE_US);
-}
-
-static void nothing_is_granted_below_the_state_level(void **state)
-{
-	struct world *w = *state = world_open(100);
-
-	w->level = SCHEMA_OUTAGE_GRACE - 1;
-	world_lead(w, 0);
-	w->director[0]->config.outage_grace_ms = GRACE_MS;
-	w->worker[0].can_hold = EXEC_CAP_LEASE_TERMS;
-	memset(&trace, 0, sizeof(trace));
-	connect_worker(w, "w1");
-	submit_job(w, (struct wanted){.on_lost = ON_LOST_RESTART});
-	advance(w, GRACE_US);
-	assert_true(w->worker[0].leases > 0);
-	assert_int_equal(granted_us(w), 0);
 }
 
 static void lower_setting_waits_for_the_grace_that_was_granted(void **state)
@@ -194,8 +165,6 @@ int main(void)
 		trace_test(wait_does_not_grow_with_the_grace_of_other_workers),
 		trace_test(grace_is_granted_only_once_it_is_committed),
 		trace_test(new_director_counts_the_grace_from_its_own_start),
-		trace_test(older_keeper_gets_no_grace_and_no_longer_wait),
-		trace_test(nothing_is_granted_below_the_state_level),
 		trace_test(lower_setting_waits_for_the_grace_that_was_granted),
 		trace_test(setting_of_zero_returns_to_the_lease),
 		trace_test(clock_that_was_ahead_does_not_slow_later_jobs),

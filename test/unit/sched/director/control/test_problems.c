@@ -50,16 +50,6 @@ static void only_unplanned_absence_is_a_problem(void **state)
 	expect_problems(w, "");
 }
 
-static void older_worker_is_a_gap_and_the_director_speaks_for_it(void **state)
-{
-	struct world *w = empty_world(state);
-
-	connect_worker(w, "w1");
-	set_gossip(w, "w1", MEMBER_ALIVE, "0.4.0");
-	entry_of(w, "w1")->unhealthy = true;
-	expect_problems(w, "worker-unhealthy upgrade-unfinished unknown ");
-}
-
 static void expect_detail(struct world *w, const char *part)
 {
 	AUTO_PROBLEMS list = {0};
@@ -143,7 +133,6 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		trace_test(only_unplanned_absence_is_a_problem),
-		trace_test(older_worker_is_a_gap_and_the_director_speaks_for_it),
 		trace_test(held_level_names_the_worker_that_holds_it),
 		trace_test(states_that_do_not_end_are_overdue),
 		trace_test(incompatible_worker_is_a_problem),

@@ -41,7 +41,7 @@ static int open_world(void **state)
 	w->level = SCHEMA_LATEST;
 	world_lead(w, 0);
 	for (int i = 0; i < WORKERS; i++) {
-		w->worker[i].can_hold = EXEC_CAP_FILES | EXEC_CAP_INPUTS | EXEC_CAP_REBOOT;
+		w->worker[i].can_hold = EXEC_CAP_FILES | EXEC_CAP_REBOOT;
 		w->worker[i].machine_boot[0] = (uint8_t)(i + 1);
 	}
 	world_connect(w, 0);

@@ -15,7 +15,7 @@ static int open_world(void **state)
 
 	w->level = SCHEMA_LATEST;
 	world_lead(w, 1);
-	w->worker[0].can_hold = EXEC_CAP_FILES | EXEC_CAP_INPUTS;
+	w->worker[0].can_hold = EXEC_CAP_FILES;
 	world_connect(w, 0);
 	return 0;
 }

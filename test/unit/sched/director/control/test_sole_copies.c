@@ -25,7 +25,7 @@ static int open_world(void **state)
 	w->level = SCHEMA_LATEST;
 	world_lead(w, 0);
 	for (int i = 0; i < WORKERS; i++)
-		w->worker[i].can_hold = EXEC_CAP_FILES | EXEC_CAP_INPUTS;
+		w->worker[i].can_hold = EXEC_CAP_FILES;
 	world_connect(w, 0);
 	next_outcome = COPY_REPLICATED;
 	return 0;
@@ -270,32 +270,6 @@ static void backlog_of_new_copies_does_not_delay_a_leave(void **state)
 	assert_int_equal(answer, SAFE);
 }
 
-/* --- Drains --- */
-
-static void administer(struct world *w, uint8_t method, enum worker_action action)
-{
-	struct worker_admin_request request = {.action = action};
-	struct buffer body = BUFFER_INIT(FRAME_MAX);
-
-	snprintf(request.node, sizeof(request.node), "%s", id_text(w->worker[0].id).s);
-	const uint64_t call =
-		ask(w, method, 0, worker_admin_request_encode(&request, &body), &body);
-
-	assert_int_equal(answer_of(w, call)->code, EXIT_OK);
-}
-
-static void last_check_of_a_drain_asks_an_old_worker_for_its_results(void **state)
-{
-	struct world *w = *state;
-
-	administer(w, RPC_WORKER_ADMIN, WORKER_ACTION_DRAIN);
-	worker_table_find(&w->director[w->leader]->workers, w->worker[0].id)->schema_version =
-		SCHEMA_RETENTION - 1;
-	w->worker[0].requests = 0;
-	administer(w, RPC_WORKER_RESULTS, WORKER_ACTION_QUERY);
-	assert_int_equal(w->worker[0].requests, 1);
-}
-
 #define TEST(name) cmocka_unit_test_setup_teardown(name, open_world, close_world)
 
 int main(void)
@@ -309,7 +283,6 @@ int main(void)
 		TEST(leave_does_not_rely_on_an_earlier_audit),
 		TEST(leave_waits_for_the_record_of_a_new_copy),
 		TEST(backlog_of_new_copies_does_not_delay_a_leave),
-		TEST(last_check_of_a_drain_asks_an_old_worker_for_its_results),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

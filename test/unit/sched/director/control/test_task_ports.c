@@ -58,27 +58,10 @@ static void job_whose_number_gives_taken_ports_gets_others(void **state)
 	assert_int_equal(single->attempt, 1);
 }
 
-static void older_cluster_stores_no_shift(void **state)
-{
-	struct world *w = *state = world_open(100);
-
-	memset(&trace, 0, sizeof(trace));
-	w->level = SCHEMA_PORT_SHIFTS - 1;
-	world_lead(w, 0);
-	add_worker(w, 0, 8, 8);
-	const struct job_entry *first = SUBMIT(ALICE, .nodes = 1);
-
-	skip_numbers(w, PORT_PAIRS - 1);
-	const struct job_entry *second = SUBMIT(BOB, .nodes = 1);
-
-	assert_int_equal(ports_of(w, second), ports_of(w, first));
-}
-
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		trace_test(job_whose_number_gives_taken_ports_gets_others),
-		trace_test(older_cluster_stores_no_shift),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

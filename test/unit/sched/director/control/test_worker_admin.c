@@ -6,22 +6,7 @@
 
 static const char same[] = "protocol=1 lease_s=10";
 
-/* The schedulers know what a row may say of a worker's duty, and the state may hold it. */
-static void raise_level(struct world *w)
-{
-	struct notification t = {.kind = NOTIFY_LEADER,
-				 .leader = {.epoch = {1, w->term},
-					    .node_id = world_id((uint8_t)(0xd0 + w->leader)),
-					    .is_self = true,
-					    .serving = true,
-					    .store = world_id(0x55),
-					    .schema_version = SCHEMA_ADMIN_STATE}};
-
-	world_tell(w, w->leader, &t);
-	world_pump(w);
-}
-
-static struct world *world_of_level_one(int workers)
+static struct world *world_of(int workers)
 {
 	struct world *w = world_open(100);
 
@@ -42,14 +27,6 @@ static struct world *world_of_level_one(int workers)
 		world_connect(w, i);
 		world_member(w, i, MEMBER_ALIVE);
 	}
-	return w;
-}
-
-static struct world *world_of(int workers)
-{
-	struct world *w = world_of_level_one(workers);
-
-	raise_level(w);
 	return w;
 }
 
@@ -110,19 +87,6 @@ static void dead_worker_is_not_advised_to_leave(void **state)
 		 (unsigned)LEASE_MS / 2000);
 	world_member(w, 0, MEMBER_DEAD);
 	refuses(decide(w, "remove", "w0"), EXIT_ERROR, expected);
-	world_close(w);
-}
-
-static void nothing_is_decided_that_an_older_director_would_misread(void **state)
-{
-	struct world *w = world_of_level_one(1);
-
-	(void)state;
-	refuses(decide(w, "disable", "w0"), EXIT_NO_DIRECTOR,
-		"this action needs a newer version on every scheduler: see `witan director -o "
-		"wide`");
-	raise_level(w);
-	decide_good(w, "disable", "w0");
 	world_close(w);
 }
 
@@ -281,6 +245,7 @@ static void attach_with(struct world *w, int i, const char *settings)
 				   .slots = f->slots,
 				   .complete = true,
 				   .schema_version = SCHEMA_LATEST,
+				   .capabilities = EXEC_CAPS_ALWAYS,
 				   .held_count = f->count};
 	struct buffer b;
 
@@ -493,7 +458,6 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(what_is_no_worker_or_more_than_one_is_refused),
 		cmocka_unit_test(dead_worker_is_not_advised_to_leave),
-		cmocka_unit_test(nothing_is_decided_that_an_older_director_would_misread),
 		cmocka_unit_test(a_disabled_worker_gets_nothing_new_from_any_director),
 		cmocka_unit_test(it_counts_before_its_commit_and_no_longer_when_that_fails),
 		cmocka_unit_test(a_person_is_found_in_the_audit),

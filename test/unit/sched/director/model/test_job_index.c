@@ -14,7 +14,6 @@
 
 enum { JOBS = 300 };
 
-static const uint8_t none[16];
 
 static struct job job_number(uint32_t n, enum job_state state)
 {
@@ -43,7 +42,7 @@ static void a_busy_job_waits_in_no_queue(void **state)
 	struct job_entry *e;
 
 	(void)state;
-	worker_table_init(&crew, none);
+	worker_table_init(&crew);
 	job_index_init(&l, &crew);
 	e = job_index_update(&l, &job);
 	assert_true(job_index_may_start(&l, e));
@@ -65,7 +64,7 @@ static void a_held_job_takes_a_slot_until_it_ends(void **state)
 	struct worker_entry *h;
 
 	(void)state;
-	worker_table_init(&crew, none);
+	worker_table_init(&crew);
 	job_index_init(&l, &crew);
 	h = worker_table_add(&crew, (struct id){{9}});
 	e = job_index_update(&l, &job);
@@ -134,7 +133,7 @@ static void it_stays_whole_whatever_comes_and_goes(void **state)
 
 	(void)state;
 	rng_init(&rng, 5);
-	worker_table_init(&crew, none);
+	worker_table_init(&crew);
 	job_index_init(&l, &crew);
 	for (uint32_t round = 0; round < 20000; round++) {
 		uint32_t n = (uint32_t)rng_below(&rng, JOBS);
@@ -170,7 +169,7 @@ static void it_is_read_from_the_map_in_the_orders_it_keeps(void **state)
 
 	(void)state;
 	buffer_init(&b, JOB_RECORD_MAX);
-	worker_table_init(&crew, none);
+	worker_table_init(&crew);
 	job_index_init(&l, &crew);
 	for (uint32_t n = 0; n < JOBS; n++) {
 		struct job job = job_number(n, n % 3 == 0 ? JOB_DONE : JOB_QUEUED);

@@ -14,7 +14,7 @@ static struct worker_table table;
 static int open_table(void **state)
 {
 	(void)state;
-	worker_table_init(&table, (uint8_t[16]){0});
+	worker_table_init(&table);
 	return 0;
 }
 

@@ -25,11 +25,10 @@ struct backlog {
 static void backlog_init(struct backlog *b, uint32_t seed)
 {
 	static const char *const owners[OWNERS] = {"a", "b", "c", "d", "e"};
-	static const uint8_t fingerprint[16];
 
 	*b = (struct backlog){0};
 	rng_init(&b->rng, seed);
-	worker_table_init(&b->workers, fingerprint);
+	worker_table_init(&b->workers);
 	fair_queue_init(&b->queue, &b->workers);
 	if (seed % 2 == 0)
 		b->queue.owners.share = (struct fair_share){

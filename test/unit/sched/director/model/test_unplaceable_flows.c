@@ -28,9 +28,8 @@ struct pair {
 
 static void backlog_init(struct backlog *backlog)
 {
-	static const uint8_t fingerprint[16];
 
-	worker_table_init(&backlog->workers, fingerprint);
+	worker_table_init(&backlog->workers);
 	fair_queue_init(&backlog->queue, &backlog->workers);
 	for (uint32_t i = 0; i < FLOWS; i++)
 		backlog->flows[i] = fair_queue_ref_flow(&backlog->queue,

@@ -91,7 +91,7 @@ static void a_row_that_can_not_be_read_sets_nothing(void **state)
 	struct worker_table crew;
 
 	(void)state;
-	worker_table_init(&crew, no_fingerprint);
+	worker_table_init(&crew);
 	for (size_t i = 0; i < sizeof(wrong) / sizeof(*wrong); i++) {
 		worker_group_set(&crew, "g", bytes_of(wrong[i].at, wrong[i].len));
 		assert_null(worker_group_find(&crew, "g"));
@@ -109,7 +109,7 @@ static void a_group_lives_while_it_is_set_or_named(void **state)
 	struct worker_group *g;
 
 	(void)state;
-	worker_table_init(&crew, no_fingerprint);
+	worker_table_init(&crew);
 	hand(&crew, 1, 1, "", "");
 	assert_ptr_equal(worker_group_find(&crew, ""), worker_group_find(&crew, "all"));
 	g = worker_group_ref(&crew, "g");
@@ -139,7 +139,7 @@ static void who_gets_another_label_is_in_another_group(void **state)
 	struct worker_group *g;
 
 	(void)state;
-	worker_table_init(&crew, no_fingerprint);
+	worker_table_init(&crew);
 	hand(&crew, 1, 1, "", "disk=ssd");
 	hand(&crew, 2, 1, "", "disk=hdd");
 	g = group(&crew, "fast", POLICY_ROUND_ROBIN, "", "disk=ssd", 0);

@@ -11,7 +11,6 @@
 #include "sched/director/model/tailq.h"
 #include "sched/director/model/worker_table.h"
 
-static const uint8_t ours[16] = {1};
 
 static struct id id_number(uint32_t n)
 {
@@ -28,7 +27,7 @@ static void beyond_its_bound_only_who_is_gone_makes_room(void **state)
 	struct worker_table crew;
 
 	(void)state;
-	worker_table_init(&crew, ours);
+	worker_table_init(&crew);
 	for (uint32_t i = 0; i < WORKER_TABLE_MAX; i++)
 		worker_table_add(&crew, id_number(i))->registered = true;
 	assert_null(worker_table_add(&crew, id_number(WORKER_TABLE_MAX)));
@@ -43,13 +42,14 @@ static void beyond_its_bound_only_who_is_gone_makes_room(void **state)
 static void who_does_not_answer_gets_nothing_and_that_is_shown(void **state)
 {
 	struct worker_entry h = {
-		.session = WORKER_SESSION_RECONCILED, .registered = true, .slots = 4};
+		.session = WORKER_SESSION_RECONCILED, .registered = true, .slots = 4,
+		.capabilities = EXEC_CAPS_ALWAYS};
 	char why[WORKER_ENTRY_REASON_MAX];
 	struct worker_table crew;
 
 	(void)state;
-	worker_table_init(&crew, ours);
-	h.reports_config = h.has_node_info = true;
+	worker_table_init(&crew);
+	h.has_node_info = true;
 	for (h.member_state = MEMBER_ALIVE; h.member_state <= MEMBER_DEAD; h.member_state++) {
 		bool here = h.member_state == MEMBER_ALIVE;
 
@@ -68,7 +68,7 @@ static void hands_stand_in_the_order_of_their_ids_once_each(void **state)
 
 	(void)state;
 	rng_init(&rng, 1);
-	worker_table_init(&crew, ours);
+	worker_table_init(&crew);
 	for (uint32_t i = 0; i < 2000; i++) {
 		struct id id = id_number((uint32_t)rng_below(&rng, 500));
 
@@ -88,7 +88,7 @@ static void hands_stand_in_the_order_of_their_ids_once_each(void **state)
 static struct worker_entry *attached(struct worker_table *crew, uint32_t n, uint32_t slots)
 {
 	struct worker_entry *h = worker_table_add(crew, id_number(n));
-	struct attach_request a = {.node = h->id, .slots = slots};
+	struct attach_request a = {.node = h->id, .slots = slots, .capabilities = EXEC_CAPS_ALWAYS};
 	struct peer peer = {.id = h->id, .link = n + 1};
 
 	h->registered = true;
@@ -99,12 +99,12 @@ static struct worker_entry *attached(struct worker_table *crew, uint32_t n, uint
 
 static void a_hand_is_free_only_when_nothing_speaks_against_it(void **state)
 {
-	struct node_info facts = {.id = id_number(1), .roles = ROLE_WORKER, .fingerprint = {1}};
+	struct node_info facts = {.id = id_number(1), .roles = ROLE_WORKER};
 	struct worker_table crew;
 	struct worker_entry *h;
 
 	(void)state;
-	worker_table_init(&crew, ours);
+	worker_table_init(&crew);
 	h = attached(&crew, 1, 1);
 	assert_true(worker_entry_has_free_slot(&crew, h));
 	assert_int_equal(worker_entry_status(&crew, h), WORKER_STATUS_CONNECTED);
@@ -121,12 +121,6 @@ static void a_hand_is_free_only_when_nothing_speaks_against_it(void **state)
 	worker_entry_move_session(h, WORKER_SESSION_ATTACHING);
 	assert_false(worker_entry_has_free_slot(&crew, h));
 	worker_entry_move_session(h, WORKER_SESSION_RECONCILED);
-	facts.fingerprint[0] = 2;
-	worker_entry_update_member(h, MEMBER_ALIVE, &facts);
-	assert_int_equal(worker_entry_status(&crew, h), WORKER_STATUS_INCOMPATIBLE);
-	assert_false(worker_entry_has_free_slot(&crew, h));
-	facts.fingerprint[0] = 1;
-	worker_entry_update_member(h, MEMBER_ALIVE, &facts);
 	h->registered = false;
 	assert_int_equal(worker_entry_status(&crew, h), WORKER_STATUS_DISCONNECTED);
 	h->registered = true;
@@ -144,7 +138,7 @@ static void a_schedulers_own_worker_counts_while_it_offers_or_runs_something(voi
 	struct worker_entry *h;
 
 	(void)state;
-	worker_table_init(&crew, ours);
+	worker_table_init(&crew);
 	h = attached(&crew, 1, 0);
 	assert_true(worker_entry_is_listed(h)); /* nobody said yet what it is */
 	worker_entry_update_member(h, MEMBER_ALIVE, &facts);
@@ -170,7 +164,7 @@ static void a_lease_is_over_a_tenth_and_a_little_later_than_it_says(void **state
 	struct worker_entry *h;
 
 	(void)state;
-	worker_table_init(&crew, ours);
+	worker_table_init(&crew);
 	h = attached(&crew, 1, 1);
 	assert_int_equal(worker_entry_lease_expiry_us(h, 60000), 1000 + 66200000);
 	worker_entry_renew_lease(h, 5000);
@@ -184,7 +178,7 @@ static void a_fence_answers_those_who_asked_before_it_began_and_nobody_else(void
 	struct worker_entry *h[5];
 
 	(void)state;
-	worker_table_init(&crew, ours);
+	worker_table_init(&crew);
 	for (uint32_t i = 0; i < 5; i++)
 		h[i] = attached(&crew, i + 1, 1);
 	worker_table_request_lease(&crew, h[0], 10);
@@ -214,7 +208,7 @@ static void who_waits_for_a_fence_that_never_ended_asks_again(void **state)
 	struct worker_entry *h;
 
 	(void)state;
-	worker_table_init(&crew, ours);
+	worker_table_init(&crew);
 	h = attached(&crew, 1, 1);
 	worker_table_request_lease(&crew, h, 10);
 	worker_table_set_lease_fence(&crew, 1);

@@ -17,7 +17,7 @@ static void without_a_worker_it_says_so(void **state)
 	struct worker_table crew;
 
 	(void)state;
-	worker_table_init(&crew, no_fingerprint);
+	worker_table_init(&crew);
 	assert_string_equal(why(&crew, NULL, ""), "no worker has registered yet");
 	worker_table_fini(&crew);
 }
@@ -29,7 +29,7 @@ static void what_stands_in_the_way_is_counted_in_words(void **state)
 	char out[PLACEMENT_REASON_MAX];
 
 	(void)state;
-	worker_table_init(&crew, no_fingerprint);
+	worker_table_init(&crew);
 	any.group = crew.groups[0];
 	hand(&crew, 1, 2, "", "")->used_slots = 2;
 	assert_string_equal(why(&crew, NULL, ""), "every worker is full: 2 of 2 slots used");
@@ -49,7 +49,7 @@ static void who_asks_for_what_nobody_has_is_told_what_there_is(void **state)
 	struct worker_table crew;
 
 	(void)state;
-	worker_table_init(&crew, no_fingerprint);
+	worker_table_init(&crew);
 	hand(&crew, 1, 1, "eu", "disk=ssd");
 	hand(&crew, 2, 1, "us", "disk=hdd,gpu=a100");
 	assert_string_equal(why(&crew, NULL, "disk=nvme"),
@@ -92,7 +92,7 @@ static void constraints_are_held_against_name_id_zone_role_and_labels(void **sta
 	struct worker_table crew;
 
 	(void)state;
-	worker_table_init(&crew, no_fingerprint);
+	worker_table_init(&crew);
 	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
 		struct placement_requirements w = {.group = crew.groups[0],
 						   .constraints = on(cases[i].on)};
@@ -114,7 +114,7 @@ static void of_whom_nothing_is_known_nothing_holds(void **state)
 	char out[PLACEMENT_REASON_MAX];
 
 	(void)state;
-	worker_table_init(&crew, no_fingerprint);
+	worker_table_init(&crew);
 	w.group = crew.groups[0];
 	h = hand(&crew, 1, 1, "", "");
 	assert_ptr_equal(placement_select(&crew, &w), h);
@@ -131,7 +131,7 @@ static void each_comes_in_turn_and_the_full_are_passed_over(void **state)
 	struct worker_table crew;
 
 	(void)state;
-	worker_table_init(&crew, no_fingerprint);
+	worker_table_init(&crew);
 	any.group = crew.groups[0];
 	for (uint8_t n = 1; n <= 4; n++)
 		hand(&crew, n, 8, "", "");
@@ -150,7 +150,7 @@ static void the_first_is_chosen_while_it_is_there_and_again_when_it_returns(void
 	struct worker_table crew;
 
 	(void)state;
-	worker_table_init(&crew, no_fingerprint);
+	worker_table_init(&crew);
 	for (uint8_t n = 1; n <= 3; n++)
 		hand(&crew, n, 9, "", "");
 	w.group = group(&crew, "g", POLICY_FIXED_PRIORITY, "w2,w3,w1", "", 0);
@@ -170,7 +170,7 @@ static void members_come_as_listed_and_by_priority_first(void **state)
 	struct worker_table crew;
 
 	(void)state;
-	worker_table_init(&crew, no_fingerprint);
+	worker_table_init(&crew);
 	for (uint8_t n = 1; n <= 5; n++)
 		hand(&crew, n, 2, "", "");
 	w.group = group(&crew, "g", POLICY_ROUND_ROBIN, "w5,w3:10,w1:10,w4:5", "", 0);
@@ -187,7 +187,7 @@ static void the_least_loaded_is_chosen_by_its_scarcest(void **state)
 	struct worker_table crew;
 
 	(void)state;
-	worker_table_init(&crew, no_fingerprint);
+	worker_table_init(&crew);
 	hand(&crew, 1, 2, "", "");
 	hand(&crew, 2, 4, "", "");
 	w.group = group(&crew, "all", POLICY_LEAST_LOADED, "", "", 0);
@@ -202,7 +202,7 @@ static void one_key_goes_to_one_worker_and_who_leaves_moves_only_its_own(void **
 	char key[8];
 
 	(void)state;
-	worker_table_init(&crew, no_fingerprint);
+	worker_table_init(&crew);
 	for (uint8_t n = 1; n <= 5; n++)
 		hand(&crew, n, 4, "", "");
 	for (int round = 0; round < 2; round++) {
@@ -234,7 +234,7 @@ static void a_full_group_and_a_full_cluster_say_so(void **state)
 	struct worker_group *g;
 
 	(void)state;
-	worker_table_init(&crew, no_fingerprint);
+	worker_table_init(&crew);
 	hand(&crew, 1, 1, "", "")->used_slots = 1;
 	g = group(&crew, "g", POLICY_ROUND_ROBIN, "w1", "", 2);
 	worker_group_add_active(&crew, g);
@@ -261,7 +261,7 @@ static void every_pick_is_eligible(void **state)
 
 	(void)state;
 	rng_init(&rng, 5);
-	worker_table_init(&crew, no_fingerprint);
+	worker_table_init(&crew);
 	for (uint32_t round = 0; round < 20000; round++) {
 		uint8_t n = (uint8_t)(1 + rng_below(&rng, 9));
 		struct worker_entry *h =

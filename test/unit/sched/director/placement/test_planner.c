@@ -290,23 +290,6 @@ static void only_pack_gpus_keeps_plain_jobs_off_gpu_workers(void **state)
 	assert_true(id_equal(SUBMIT(ALICE, .priority = 0)->worker_id, w->worker[0].id));
 }
 
-static void new_state_waits_for_the_upgrade(void **state)
-{
-	const struct submit_request request = {
-		.spec = {.command = BYTES("\x91\xa4true"), .preemptible = true}};
-	struct world *w = *state = world_open(100);
-	struct buffer body;
-
-	w->level = SCHEMA_PLANNING - 1;
-	world_lead(w, 0);
-	buffer_init(&body, FRAME_MAX);
-	const uint64_t call = ask(w, RPC_SUBMIT, 0, submit_request_encode(&request, &body), &body);
-
-	assert_int_equal(answer_of(w, call)->code, EXIT_NO_DIRECTOR);
-	assert_int_equal(set_policy(w, POLICY_PACK_GPUS), EXIT_NO_DIRECTOR);
-	assert_int_equal(set_policy(w, POLICY_ROUND_ROBIN), EXIT_OK);
-}
-
 static void set_priority(struct world *w, const struct job_entry *job, uint32_t priority)
 {
 	struct job_set_request request = {.has_priority = true, .priority = priority};
@@ -469,7 +452,6 @@ int main(void)
 		trace_test(victim_frees_all_its_tasks_on_the_worker),
 		trace_test(requeue_during_preemption_runs_the_job_once_more),
 		trace_test(only_pack_gpus_keeps_plain_jobs_off_gpu_workers),
-		trace_test(new_state_waits_for_the_upgrade),
 		trace_test(reservation_outlasts_changes_to_its_job),
 		trace_test(only_waiting_job_keeps_its_place_during_a_change),
 		trace_test(endless_changes_do_not_stop_scheduling),
