@@ -129,7 +129,6 @@ static bool check_end(struct end *e, const struct end *peer)
 
 	if (!is_established(e))
 		return false;
-	must(c->has_ephemeral_keys);
 	must(memcmp(e->handshake.theirs, peer->handshake.ours, SLURM_KEY_SIZE) == 0);
 	if (!slurm_receive(c, &message))
 		return false;

@@ -23,10 +23,11 @@
 #include "cli/slurm/runtime/process.h"
 #include "cli/slurm/runtime/step.h"
 #include "core/os/fd.h"
-#include "sched/api/worker_columns.h"
 
 /* A pipe that is only inherited may stay open and empty for ever. */
 #define INPUT_WAIT_MS 200
+/* The outer srun has printed the warnings. */
+#define INNER_SRUN "srun --quiet"
 
 static bool uses_stdin(const struct slurm_options *options)
 {
@@ -49,21 +50,6 @@ static bool input_is_short(void)
 	       0;
 }
 
-static bool has_older_worker(void)
-{
-	AUTO_TABLE workers = {0};
-	bool found = false;
-
-	slurm_read_pages(&(struct pages){.method = RPC_WORKERS}, &workers);
-	for (uint32_t row = 0; !found && row < workers.row_count; row++) {
-		const char *version =
-			slurm_cell_text(&workers, row, &worker_columns[WORKER_VERSION]);
-
-		found = version[0] && strverscmp(version, "0.4") < 0;
-	}
-	return found;
-}
-
 /* This input travels with the job, so it must end first. */
 static int read_input(const struct slurm_options *options, struct bytes *out, bool *was_idle)
 {
@@ -83,19 +69,11 @@ static int read_input(const struct slurm_options *options, struct bytes *out, bo
 	return code;
 }
 
-/* The outer srun has printed all warnings but those of the step itself; see warn() in step.c. */
-static const char *inner_srun(const struct slurm_options *options)
-{
-	const bool is_quiet = slurm_option(options, "quiet") && !slurm_option(options, "verbose");
-
-	return is_quiet ? "srun --quiet" : "srun --quiet --verbose";
-}
-
 /* The job has applied the options that are reset here. Variables would set them again. */
 static struct words inner_command(const struct slurm_options *options)
 {
 	const struct words given = slurm_options_words(options);
-	struct words command = words_after(inner_srun(options), &given);
+	struct words command = words_after(INNER_SRUN, &given);
 	const struct words rest = words_after(
 		"--chdir=. --export=ALL --time=0 --dependency= --begin= --constraint= --",
 		&options->arguments);
@@ -120,8 +98,7 @@ static int run_as_job(struct slurm_options *options)
 			   "step in that job, pass --jobid");
 	if (!slurm_option(options, "job-name"))
 		slurm_option_set(options, "job-name", basename(options->arguments.items[0]));
-	if (slurm_option(options, "pty") ||
-	    (uses_stdin(options) && !input_is_short() && !has_older_worker())) {
+	if (slurm_option(options, "pty") || (uses_stdin(options) && !input_is_short())) {
 		const struct words command = words_after("/proc/self/exe", &payload.srun);
 
 		return slurm_run_attached(options, &command, slurm_option(options, "pty"));
@@ -140,7 +117,7 @@ static int run_as_job(struct slurm_options *options)
 static int run_in_other_job(const struct slurm_options *options, const struct words *words)
 {
 	const char *job = slurm_option(options, "jobid"), *wanted = slurm_option(options, "chdir");
-	const struct words inner = words_after(inner_srun(options), words);
+	const struct words inner = words_after(INNER_SRUN, words);
 	struct words command = words_split("env -C DIRECTORY", " ");
 	char directory[PATH_MAX];
 	struct slurm_jobs jobs = {.states = 1u << SLURM_RUNNING};
@@ -245,6 +222,9 @@ int srun_run(struct slurm_options *options, const struct words *words)
 		puts("MPI plugin types are...\n\tnone\n\tpmi2\n\tpmix");
 		return 0;
 	}
+	/* In a job, standard error is the job's output, unless a person has a shell there. */
+	if (getenv(SLURM_ALLOCATION_VARIABLE) && !isatty(STDERR_FILENO))
+		slurm_option_set(options, "quiet", "");
 	const int code = prepare(options, &request);
 
 	if (code != 0)

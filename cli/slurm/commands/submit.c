@@ -221,7 +221,7 @@ static bool withholds(const char *export, const char *entry)
 static void export_variables(struct builder *b)
 {
 	const char *export = slurm_option(b->options, "export");
-	const struct words exported = slurm_exported_environment(export);
+	const struct words exported = slurm_exported_environment(b->options);
 
 	if (b->payload->script.len > 0 &&
 	    (slurm_option(b->options, "get-user-env") || !slurm_exports_all(export)))
@@ -366,8 +366,6 @@ static const char *build(struct builder *b)
 		slurm_warn(b->options, "--exclusive=user also keeps your other jobs off its nodes");
 		slurm_option_set(b->options, "exclusive", "");
 	}
-	if (!b->request.nodes && !slurm_option(b->options, "quiet"))
-		payload->fewest_nodes = b->spec->layouts.min_nodes;
 	set_mail(b);
 	snprintf(b->spec->name, sizeof(b->spec->name), "%s",
 		 slurm_stored_name(slurm_option(b->options, "job-name")));
@@ -404,26 +402,11 @@ static struct rpc_response try_submit(struct submit_request *request, struct buf
 	return response;
 }
 
-static int send_request(const struct slurm_options *options, struct submit_request *request,
-			struct buffer *encoded, struct id *job)
+static int send_request(struct submit_request *request, struct buffer *encoded, struct id *job)
 {
-	struct rpc_response response = try_submit(request, encoded);
+	const struct rpc_response response = try_submit(request, encoded);
 	struct submit_response accepted;
 
-	/* During an upgrade, the director refuses layouts, and perhaps mail settings. Any other refusal
-	 * will recur. */
-	if (response.code == EXIT_USAGE && request->spec.layouts.processes > 0) {
-		request->spec.layouts = (struct job_layouts){0};
-		response = try_submit(request, encoded);
-	}
-	if (response.code == EXIT_USAGE && request->spec.mail_type[0]) {
-		request->spec.mail_type[0] = '\0';
-		request->spec.mail_user[0] = '\0';
-		response = try_submit(request, encoded);
-		if (response.code == EXIT_OK)
-			slurm_warn(options,
-				   "no mail will be sent: the cluster's upgrade is not complete");
-	}
 	if (response.code != EXIT_OK)
 		return slurm_fail("job submission failed: %s%s", slurm_copy(response.error),
 				  client_is_retryable(response.code)
@@ -447,8 +430,8 @@ int slurm_submit(struct slurm_options *options, struct slurm_payload *payload, s
 	for (int i = 0; i < BUFFER_COUNT; i++)
 		buffer_init(&b.buffers[i], JOB_SIZE_MAX);
 	const char *error = build(&b);
-	const int code = error ? slurm_fail("%s", error)
-			       : send_request(options, &request, &b.buffers[REQUEST], job);
+	const int code =
+		error ? slurm_fail("%s", error) : send_request(&request, &b.buffers[REQUEST], job);
 
 	for (int i = 0; i < BUFFER_COUNT; i++)
 		buffer_fini(&b.buffers[i]);

@@ -171,7 +171,6 @@ static bool use_ephemeral_keys(struct slurm_handshake *h)
 	mix_into_key(c->receive_key, shared);
 	sodium_memzero(shared, sizeof(shared));
 	sodium_memzero(h->secret, sizeof(h->secret));
-	c->has_ephemeral_keys = true;
 	return true;
 }
 
@@ -185,7 +184,9 @@ static bool handle_empty_message(struct slurm_handshake *h)
 		return reject(c);
 	if (!open_box(c, h->in + LENGTH_SIZE, EMPTY_BOX_SIZE, &message))
 		return false;
-	if (h->stage == SLURM_AWAITS_CONFIRMATION || message.number < VERSION) {
+	if (message.number < VERSION)
+		return reject(c);
+	if (h->stage == SLURM_AWAITS_CONFIRMATION) {
 		h->stage = SLURM_ESTABLISHED;
 		return true;
 	}

@@ -8,10 +8,8 @@
  *
  * Messages are secret boxes with a counter as the nonce. A direction's key is a hash, under the key
  * that both sides were given, of the sender's role and both public keys. The greeting is an empty
- * message that proves this key and names a version. If both name version 1, the X25519 secret is
- * mixed into the keys. Whoever only records the connection then cannot decrypt it, even with the key.
- *
- * Version 0 sends random bytes instead of a public key, and ends after the greetings. */
+ * message that proves this key and names a version. The X25519 secret is then mixed into the keys,
+ * so that whoever only records the connection cannot decrypt it, even with the key. */
 #pragma once
 
 #include "cli/slurm/runtime/protocol.h"
@@ -24,7 +22,6 @@ struct slurm_connection {
 	uint8_t send_key[SLURM_KEY_SIZE], receive_key[SLURM_KEY_SIZE];
 	uint64_t sent, received;
 	struct buffer in;
-	bool has_ephemeral_keys;
 };
 
 enum slurm_handshake_stage {

@@ -39,12 +39,12 @@ struct addr slurm_join_address(struct addr first, uint32_t choice)
 
 /* --- Proofs --- */
 
-/* Returns false if there can be no proof on this connection. */
-static bool make_proof(const struct joiner *j, const struct slurm_connection *c,
-		       const uint8_t *direction_key, uint8_t out[SLURM_KEY_SIZE])
+/* Returns false if this node lacks the account's key. */
+static bool make_proof(const struct joiner *j, const uint8_t *direction_key,
+		       uint8_t out[SLURM_KEY_SIZE])
 {
 	memset(out, 0, SLURM_KEY_SIZE);
-	if (!j->account.path || !c->has_ephemeral_keys)
+	if (!j->account.path)
 		return false;
 	crypto_generichash(out, SLURM_KEY_SIZE, direction_key, SLURM_KEY_SIZE, j->account.bytes,
 			   SLURM_KEY_SIZE);
@@ -56,7 +56,7 @@ static bool has_proof(const struct joiner *j, const struct slurm_connection *c,
 {
 	uint8_t expected[SLURM_KEY_SIZE];
 
-	return make_proof(j, c, c->receive_key, expected) &&
+	return make_proof(j, c->receive_key, expected) &&
 	       sodium_memcmp(expected, received->proof, sizeof(expected)) == 0;
 }
 
@@ -65,7 +65,7 @@ static bool send_allocation(const struct joiner *j, struct slurm_connection *c,
 {
 	struct slurm_allocation *allocation = j->join->allocation;
 
-	(void)make_proof(j, c, c->send_key, allocation->proof);
+	(void)make_proof(j, c->send_key, allocation->proof);
 	return slurm_send(c, type, j->join->rank, slurm_allocation_encode(allocation));
 }
 
@@ -178,7 +178,7 @@ static void admit(struct joiner *j, struct slurm_connection *peer)
 	join->allocation->nodes[rank] = joining.nodes[0];
 	join->allocation->node_count++;
 	j->is_proven[rank] = has_proof(j, peer, &joining);
-	join->owes_verdict[rank] = !j->is_proven[rank] && peer->has_ephemeral_keys;
+	join->owes_verdict[rank] = !j->is_proven[rank];
 }
 
 static int await_peers(struct joiner *j)
@@ -257,30 +257,17 @@ int slurm_join_receive_verdict(struct slurm_join *join, uint32_t rank)
 
 /* --- The other nodes --- */
 
-/* An older first node starts the script at once, and may be gone before it has been checked. */
-static bool script_has_ended(struct slurm_connection *first)
-{
-	struct slurm_message message;
-
-	if (poll(&(struct pollfd){.fd = first->fd, .events = POLLIN}, 1, 1000) <= 0)
-		return false;
-	return slurm_receive(first, &message) && message.type == SLURM_SCRIPT_ENDED;
-}
-
 static int judge_unproven_first_node(const struct joiner *j)
 {
 	struct slurm_connection *first = &j->join->peers[0];
 	const bool is_accepted = !j->is_strict || runs_steps_as_account(j, 0);
 
-	if (first->has_ephemeral_keys)
-		(void)slurm_send(first, SLURM_VERDICT, is_accepted, BYTES(""));
+	(void)slurm_send(first, SLURM_VERDICT, is_accepted, BYTES(""));
 	if (is_accepted)
 		return 0;
-	if (!first->has_ephemeral_keys && script_has_ended(first))
-		exit(0);
 	(void)refuse(j->join, 0);
 	/* Our exit ends the job, so let the first node write the script's error file and exit. */
-	if (first->has_ephemeral_keys && first->fd >= 0)
+	if (first->fd >= 0)
 		poll(&(struct pollfd){.fd = first->fd, .events = POLLIN}, 1, REPORT_WAIT_MS);
 	return 1;
 }
@@ -313,7 +300,7 @@ static int follow(struct joiner *j)
 }
 
 /* Why an agent could have joined instead of a node, or NULL. A first node without a proof may be an
- * agent, or older, and cannot be relied on to warn for the others. */
+ * agent, and cannot be relied on to warn for the others. */
 static const char *find_exposure(const struct joiner *j)
 {
 	const struct slurm_join *join = j->join;
@@ -323,13 +310,11 @@ static const char *find_exposure(const struct joiner *j)
 
 	if (peer == join->rank || j->is_proven[peer])
 		return NULL;
-	if (!join->peers[peer].has_ephemeral_keys)
-		return slurm_printf("%s has an older " SLURM_PROGRAM, nodes[peer].name);
 	if (join->payload->key_file.problem[0])
 		return slurm_printf("it was submitted without a usable key file (%s)",
 				    join->payload->key_file.problem);
 	if (!path[0])
-		return "it was submitted by an older " SLURM_PROGRAM;
+		return "it was submitted without a key file";
 	if (!j->account.path)
 		return slurm_printf("%s %s %s", nodes[join->rank].name, j->account.lack, path);
 	return slurm_printf(

@@ -15,13 +15,13 @@
  *    if it finds the key in a shared directory. That depends only on the payload and on the account's
  *    files, never on what a peer says. A strict node gives a usable step key only to proven peers, and
  *    takes one only from a proven peer.
- * 4. A supervisor that is older or lacks the key has no proof, and an agent can claim to be one. A strict
+ * 4. A supervisor that lacks the key has no proof, and an agent can claim to be one. A strict
  *    node therefore asks such a peer to run a step that hashes a nonce with a private file: the key,
  *    or a new one in the submit directory. If the answer is right, the account is open already to a
  *    supervisor that any agent of the job can use, so the job goes on, with a warning. Strict nodes
  *    run nothing until they are satisfied, so an agent cannot get the answer from them.
  * 5. A first node starts the script only after the verdict of each peer without a proof, so that a
- *    refusal does not interrupt it. Older supervisors neither send nor await a verdict.
+ *    refusal does not interrupt it.
  *
  * A node that is not strict accepts any peer that has the payload's key. If it has the account's key,
  * as the submitting machine may on its own disk, the strict nodes that trust it are open too. */
@@ -47,8 +47,8 @@ struct slurm_join {
 /* The first node listens on the first of these that is free. Choice 0 is `first` itself. */
 #define SLURM_PORT_CHOICES 4u
 struct addr slurm_join_address(struct addr first, uint32_t choice);
-/* Returns 0 once the allocation is complete, or 1 after printing an error. Exits with 0 if the job has
- * ended meanwhile. Call it while the environment is still the worker's. */
+/* Returns 0 once the allocation is complete, or 1 after printing an error. Call it while the
+ * environment is still the worker's. */
 int slurm_join(struct slurm_join *join);
 /* Call it once that peer's connection is readable. Returns 0, or 1 after printing an error. */
 int slurm_join_receive_verdict(struct slurm_join *join, uint32_t rank);

@@ -78,8 +78,6 @@ static bool take_node(const struct search *s, uint32_t node, uint32_t position)
 	uint64_t gpus = count_gpus(s->request, layout, position);
 	uint64_t memory = count_memory_parts(s, node, cpus, gpus);
 
-	if (gpus > 0 && layout->has_older_node) /* it divides all its GPUs, from the first */
-		gpus = layout->allocation.node_gpus;
 	layout->hidden_gpus[position] =
 		count_gpus(s->request, layout, 0) > 0 || s->request->declines_gpus ? UINT64_MAX : 0;
 	if (node_gpus < RESOURCE_DEVICES_MAX) /* an exclusive job has more than it asked for */
@@ -165,7 +163,6 @@ static const char *choose_size(const struct slurm_request *request, uint32_t usa
 		out->task_count = job_tasks;
 	} else if (request->cpus_per_task && nodes == out->allocation.node_count) {
 		out->task_count = count_fitting_tasks(&out->allocation, request->cpus_per_task);
-		out->fills_nodes = true;
 	} else {
 		out->task_count = nodes;
 	}
@@ -267,7 +264,6 @@ int slurm_layout_take(const struct slurm_options *options, const struct slurm_re
 	for (uint32_t i = 0; i < out->allocation.node_count; i++) {
 		const char *name = out->allocation.nodes[i].name;
 
-		out->has_older_node |= out->allocation.nodes[i].version < SLURM_NODE_VERSION;
 		if (!words_contain(&s.excluded, name) &&
 		    (s.required.count < MAX(request->nodes, 1) || words_contain(&s.required, name)))
 			words_add(&usable, name);

@@ -13,8 +13,6 @@ struct slurm_layout {
 	uint32_t task_count, node_count, cpus_per_task, gpus_per_task;
 	uint32_t nodes[STEPS_MAX]; /* positions in the allocation */
 	uint64_t hidden_gpus[STEPS_MAX];
-	bool has_older_node; /* in the job */
-	bool fills_nodes;    /* -c alone has decided the number of tasks */
 };
 
 /* Returns the open file, or -1 after printing the error. */

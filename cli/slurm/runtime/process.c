@@ -11,7 +11,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "cli/base/fail.h"
+#include "cli/slurm/options/placement.h"
 #include "cli/slurm/options/values.h"
 #include "cli/slurm/runtime/rlimits.h"
 #include "core/base/gpu_list.h"
@@ -144,8 +144,9 @@ bool slurm_exports_all(const char *export)
 	return !export || !export[0];
 }
 
-struct words slurm_exported_environment(const char *export)
+struct words slurm_exported_environment(const struct slurm_options *options)
 {
+	const char *export = slurm_option(options, "export");
 	const struct words items = slurm_split_exports(export);
 	const struct words all = slurm_environment(), local = local_names();
 	const bool wants_all = slurm_exports_all(export);
@@ -154,15 +155,16 @@ struct words slurm_exported_environment(const char *export)
 	for (uint32_t i = 0; i < all.count; i++) {
 		const char *name = name_of(all.items[i]);
 
-		if (words_contain(&local, name)) /* an older supervisor knows fewer of them */
+		if (words_contain(&local, name))
 			continue;
 		if (wants_all || !strncmp(name, "SLURM_", 6) || words_contain(&items, name))
 			words_add(&exported, all.items[i]);
 	}
 	for (uint32_t i = 0; i < items.count; i++) {
 		if (words_contain(&local, name_of(items.items[i])))
-			fail(0, "warning: cannot export %s: the job gets its own value",
-			     name_of(items.items[i]));
+			slurm_warn(options,
+				   slurm_printf("cannot export %s: the job gets its own value",
+						name_of(items.items[i])));
 		if (strchr(items.items[i], '='))
 			words_add(&exported, items.items[i]);
 	}

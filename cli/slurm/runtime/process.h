@@ -3,6 +3,7 @@
 
 #include <sys/types.h>
 
+#include "cli/slurm/options/options.h"
 #include "cli/slurm/runtime/protocol.h"
 
 void slurm_set_variable(const char *name, const char *value); /* NULL removes it */
@@ -18,7 +19,7 @@ bool slurm_has_own_hip_variable(void);
 bool slurm_add_login_environment(struct words *exported);
 bool slurm_exports_all(const char *export);
 /* Apply --export to this process's variables. */
-struct words slurm_exported_environment(const char *export);
+struct words slurm_exported_environment(const struct slurm_options *options);
 
 /* Block the signals that a job may get, and return a signalfd for them and SIGCHLD. */
 int slurm_catch_signals(void);

@@ -59,6 +59,7 @@ CODEC_ADAPTERS(string, const char *, pack_str(p, *value),
 CODEC_ADAPTERS(node_name, const char *, pack_str(p, *value),
 	       *value = slurm_copy(unpack_text(u, NAME_MAX_LEN)));
 
+/* A queued job may have a number after `rlimits`, so a new field must not take that position. */
 CODEC_TABLE(payload, slurm_payload,
 	    FIELD_FIXED(key),
 	    FIELD_U32(umask),
@@ -73,8 +74,7 @@ CODEC_TABLE(payload, slurm_payload,
 			    FIELD_CUSTOM(key_file.host, string),
 			    FIELD_FIXED(key_file.fingerprint),
 			    FIELD_CUSTOM(key_file.problem, string)),
-	    FIELDS_OPTIONAL(FIELD_CUSTOM(rlimits, rlimits)),
-	    FIELDS_OPTIONAL(FIELD_U32(fewest_nodes)));
+	    FIELDS_OPTIONAL(FIELD_CUSTOM(rlimits, rlimits)));
 
 struct bytes slurm_payload_encode(const struct slurm_payload *payload)
 {
@@ -85,7 +85,7 @@ bool slurm_payload_decode(struct bytes encoded, struct slurm_payload *out)
 {
 	if (codec_decode(payload_table(), encoded, out) != OK)
 		return false;
-	if (!out->key_file.path) /* from an older client */
+	if (!out->key_file.path) /* absent in older records */
 		out->key_file = (struct slurm_key_file){.path = "", .host = "", .problem = ""};
 	return true;
 }

@@ -17,7 +17,7 @@
  * because scripts print that. */
 #define SLURM_ALLOCATION_VARIABLE "SLURM_WITAN_ALLOCATION"
 #define SLURM_ALLOCATION_FILE     "slurm_allocation" /* in the job's own directory */
-/* Appended to that name: a file that exists until the job gets SIGTERM. Version 0.4 has none. */
+/* Appended to that name: a file that exists until the job gets SIGTERM. */
 #define SLURM_RUNNING_SUFFIX ".running"
 /* Appended to that name: a file that exists once a step has used another node than the first. */
 #define SLURM_SPREAD_SUFFIX ".spread"
@@ -36,7 +36,7 @@ enum slurm_message_type {
 	SLURM_INPUT,  /* empty at the end. The next one waits for SLURM_INPUT_TAKEN */
 	SLURM_SIGNAL, /* the signal. Instead of SLURM_START: an encoded one for the supervisor */
 	SLURM_INPUT_TAKEN, /* to srun */
-	SLURM_STDOUT,      /* the task's rank. Empty at the end, from version 1 */
+	SLURM_STDOUT,      /* the task's rank. Empty at the end */
 	SLURM_STDERR,      /* the same */
 	SLURM_EXIT,        /* the same, and a wait status (put_u32) */
 	SLURM_VERDICT, /* to a first supervisor without a proof: 1 if it is accepted, otherwise 0 */
@@ -46,7 +46,7 @@ enum slurm_message_type {
 	SLURM_RESIZE,   /* from srun: a new terminal_size */
 };
 
-/* The body of a SLURM_SIGNAL for the script that is also for its children. Version 0.4 ignores it. */
+/* The body of a SLURM_SIGNAL for the script that is also for its children. */
 #define SLURM_SIGNAL_FULL "full"
 
 enum slurm_mpi_event {
@@ -78,7 +78,7 @@ struct slurm_key_file {
 
 #define SLURM_RLIMIT_COUNT 10u
 
-/* The soft limits of a client; see rlimits.h. An older one sends none. */
+/* The soft limits of a client; see rlimits.h. Absent in older records. */
 struct slurm_rlimits {
 	uint32_t mask;     /* of those to set */
 	bool is_requested; /* by --propagate */
@@ -96,12 +96,9 @@ struct slurm_payload {
 	struct bytes input;
 	struct slurm_key_file key_file;
 	struct slurm_rlimits rlimits;
-	/* The fewest nodes on which a job without --nodes fits. If it gets more and uses only the first,
-	 * the supervisor warns. 0 for no warning. */
-	uint32_t fewest_nodes;
 };
 
-/* Version 0 ignores the fields of a step that follow its limits. */
+/* UPGRADE_FROM(0.6.0): its srun tests this. Delete it, and the field `version`. */
 #define SLURM_NODE_VERSION 1u
 
 struct slurm_node {

@@ -16,7 +16,6 @@
 #include <unistd.h>
 
 #include "cli/base/clock.h"
-#include "cli/base/fail.h"
 #include "cli/session/terminal.h"
 #include "cli/slurm/mpi/step_mpi.h"
 #include "cli/slurm/runtime/connection.h"
@@ -76,14 +75,6 @@ static bool runs_task(const struct step *s, const struct step_node *node, uint32
 	return task - node->first_task < node->task_count;
 }
 
-/* An srun that another has started gets --quiet, so that no warning about the options comes twice.
- * The other cannot know what the step does, so it asks for these warnings with --verbose. */
-static void warn(const struct step *s, const char *text)
-{
-	if (!slurm_option(s->options, "quiet") || slurm_option(s->options, "verbose"))
-		fail(0, "warning: %s", text);
-}
-
 /* --- Files --- */
 
 /* Returns NULL after printing an error. */
@@ -131,17 +122,6 @@ static const char *pattern_for_task(const struct step *s, const char *pattern, u
 	if (!selects_task(s, pattern, &selected))
 		return pattern;
 	return selected == task ? "all" : "none";
-}
-
-static void warn_if_no_file(const struct step *s, const char *name, char letter)
-{
-	const char *pattern = slurm_option(s->options, name);
-	uint32_t task;
-
-	if (selects_task(s, pattern, &task))
-		warn(s, slurm_printf("-%c %s selects task %u, and writes no file; for the file, "
-				     "pass -%c ./%s",
-				     letter, pattern, task, letter, pattern));
 }
 
 static bool open_outputs(struct step *s)
@@ -458,9 +438,9 @@ static void kill_unless_job_ends(struct step *s)
 	s->kill_ms = 0;
 	if (access(marker, F_OK) != 0 || s->ended_count == s->layout.task_count)
 		return;
-	warn(s, slurm_printf("killing the tasks, %u s after SIGTERM; to give them longer, use "
-			     "scancel --signal=TERM",
-			     SLURM_GRACE_MS / 1000));
+	slurm_fail("killing the tasks, %u s after SIGTERM; to give them longer, use "
+		   "scancel --signal=TERM",
+		   SLURM_GRACE_MS / 1000);
 	send_to_all(s, SLURM_SIGNAL, SIGKILL, BYTES(""));
 }
 
@@ -540,7 +520,7 @@ static uint32_t choose_mpi_servers(const struct step *s)
 	const char *type = slurm_option(s->options, "mpi");
 	uint32_t servers = SLURM_MPI_PMIX;
 
-	if (s->layout.has_older_node || (type && strcmp(type, "none") == 0))
+	if (type && strcmp(type, "none") == 0)
 		return 0;
 	if (s->layout.task_count > 1)
 		servers |= SLURM_MPI_PMI;
@@ -572,7 +552,7 @@ static int start_tasks(struct step *s)
 				     ? directory
 				     : slurm_printf("%s/%s", current, directory ? directory : ""),
 		.command = s->options->arguments,
-		.environment = slurm_exported_environment(slurm_option(s->options, "export"))};
+		.environment = slurm_exported_environment(s->options)};
 
 	randombytes_buf(start.pmix_key, sizeof(start.pmix_key));
 	step_mpi_init(&s->mpi, s->layout.task_count, s->layout.node_count);
@@ -596,7 +576,8 @@ static int start_tasks(struct step *s)
 	return 0;
 }
 
-/* For the supervisor, which warns of a job that leaves its other nodes unused. */
+/* UPGRADE_FROM(0.6.0): its supervisor warns of unused nodes unless it finds this file. Delete the
+ * function and SLURM_SPREAD_SUFFIX. */
 static void note_other_nodes(const struct step *s)
 {
 	const char *marker =
@@ -604,17 +585,6 @@ static void note_other_nodes(const struct step *s)
 
 	if (s->layout.node_count > 1 || s->layout.nodes[0] > 0)
 		fd_close(open(marker, O_WRONLY | O_CREAT | O_CLOEXEC, 0600));
-}
-
-static void warn_if_filled(const struct step *s)
-{
-	const struct slurm_layout *layout = &s->layout;
-
-	if (layout->fills_nodes && layout->task_count > layout->node_count)
-		warn(s,
-		     slurm_printf("-c %u without -n starts %u tasks, as many as fit; pass "
-				  "--ntasks-per-node=1 for one on each node, or -n %u for all",
-				  layout->cpus_per_task, layout->task_count, layout->task_count));
 }
 
 static bool asks_for_cyclic(const struct slurm_options *options)
@@ -634,16 +604,7 @@ int slurm_step_run(const struct slurm_options *options, const struct slurm_reque
 	s.options = options;
 	if (slurm_layout_take(options, request, &s.layout) != 0)
 		return 1;
-	const char *mpi = slurm_option(options, "mpi");
-
-	if (s.layout.has_older_node && mpi && strstr(mpi, "pmi") && s.layout.task_count > 1)
-		return slurm_fail("--mpi=%s needs a newer witan-slurm on all nodes of the job; use "
-				  "mpirun",
-				  mpi);
 	s.is_cyclic = asks_for_cyclic(options);
-	if (s.is_cyclic && s.layout.has_older_node)
-		return slurm_fail(
-			"a cyclic distribution needs a newer witan-slurm on all nodes of the job");
 	for (uint32_t i = 0, task = 0; i < s.layout.node_count; task += s.nodes[i++].task_count)
 		s.nodes[i] =
 			(struct step_node){.node = &s.layout.allocation.nodes[s.layout.nodes[i]],
@@ -653,8 +614,6 @@ int slurm_step_run(const struct slurm_options *options, const struct slurm_reque
 	if (slurm_option(options, "label"))
 		s.label_width = (int)strlen(slurm_decimal(s.layout.task_count - 1));
 	s.has_terminal = slurm_option(options, "pty");
-	if (s.has_terminal && s.layout.has_older_node)
-		return slurm_fail("--pty needs a newer witan-slurm on all nodes of the job");
 	s.buffers_lines = !slurm_option(options, "unbuffered") && !s.has_terminal;
 	s.wait_ms = (int64_t)request->wait_s * 1000;
 	if (request->minutes)
@@ -662,9 +621,6 @@ int slurm_step_run(const struct slurm_options *options, const struct slurm_reque
 	slurm_raise_file_limit();
 	const int signal_fd = slurm_catch_signals();
 
-	warn_if_no_file(&s, "output", 'o');
-	warn_if_no_file(&s, "error", 'e');
-	warn_if_filled(&s);
 	note_other_nodes(&s);
 	if (open_input(&s) != 0 || !open_outputs(&s) || start_tasks(&s) != 0)
 		return 1;

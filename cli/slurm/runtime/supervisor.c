@@ -21,10 +21,10 @@
 #include <unistd.h>
 
 #include "cli/base/clock.h"
-#include "cli/base/fail.h"
 #include "cli/base/files.h"
 #include "cli/slurm/commands.h"
 #include "cli/slurm/options/request.h"
+#include "cli/slurm/runtime/job_log.h"
 #include "cli/slurm/runtime/join.h"
 #include "cli/slurm/runtime/memory.h"
 #include "cli/slurm/runtime/process.h"
@@ -68,7 +68,7 @@ struct supervisor {
 	uint64_t warned_ms;        /* when --signal was last sent; 0: never */
 	const struct deadline_notice *notice;
 	struct slurm_join join;
-	bool is_terminating, is_out_of_memory, lacks_login;
+	bool is_terminating, is_out_of_memory;
 };
 
 static int64_t keeper_clock_ms(void)
@@ -151,15 +151,6 @@ static int listen_on_node(struct supervisor *s)
 	return 0;
 }
 
-static void warn_if_exposed(const struct supervisor *s)
-{
-	if (s->join.exposure)
-		fail(0,
-		     "warning: a compromised agent on a node of this job could run commands as "
-		     "you, because %s; see SLURM_WITAN_KEY_FILE in witan-slurm(1)",
-		     s->join.exposure);
-}
-
 static int join_nodes(struct supervisor *s)
 {
 	const char *directory = slurm_option(&s->options, "chdir");
@@ -174,8 +165,11 @@ static int join_nodes(struct supervisor *s)
 				      .allocation = &s->allocation};
 	const int code = slurm_join(&s->join);
 
-	if (s->rank > 0) /* the first node waits for the script's error file */
-		warn_if_exposed(s);
+	if (s->join.exposure)
+		slurm_job_log_warn(
+			"a compromised agent on a node of this job could run commands as "
+			"you, because %s; see SLURM_WITAN_KEY_FILE in witan-slurm(1)",
+			s->join.exposure);
 	return code;
 }
 
@@ -413,10 +407,6 @@ static int start_script(struct supervisor *s)
 	slurm_set_variable("PWD", directory);
 	if ((is_batch ? open_script_files(s) : redirect_input(path)) != 0)
 		return 1;
-	warn_if_exposed(s);
-	if (s->lacks_login)
-		fail(0, "warning: your login shell failed or took 2 minutes, so the job lacks its "
-			"variables");
 	words_add(&command, is_batch ? path : "/proc/self/exe");
 	for (uint32_t i = is_batch; i < arguments->count; i++)
 		words_add(&command, arguments->items[i]);
@@ -630,26 +620,6 @@ static int serve(struct supervisor *s)
 	}
 }
 
-static const char *spread_marker(const struct supervisor *s)
-{
-	return slurm_printf("%s/" SLURM_ALLOCATION_FILE SLURM_SPREAD_SUFFIX, s->directory);
-}
-
-/* A script that starts threads or runs `make -j` has had only the first node's share of its CPUs. */
-static void warn_of_unused_nodes(const struct supervisor *s)
-{
-	const uint32_t fewest = s->payload.fewest_nodes;
-	const bool was_cancelled = s->is_terminating && !has_reached_deadline(s);
-
-	if (s->script <= 0 || was_cancelled || fewest == 0 || s->shape.nodes <= fewest)
-		return;
-	if (access(spread_marker(s), F_OK) != 0)
-		fail(0,
-		     "warning: -n %u got %u nodes, but the job used only the first, where it had "
-		     "%u of its CPUs; pass -N%u for the fewest nodes",
-		     s->shape.tasks, s->shape.nodes, s->shape.node_cpus, fewest);
-}
-
 static int end_with(int status)
 {
 	sigset_t set;
@@ -689,9 +659,10 @@ static int prepare(struct supervisor *s, const struct words *command)
 	const char *path = write_job_file(s, SLURM_ALLOCATION_FILE, BYTES("\0\0\0\0"),
 					  slurm_allocation_encode(&s->allocation));
 
-	(void)unlink(spread_marker(s)); /* from an earlier attempt */
 	slurm_set_variable(SLURM_ALLOCATION_VARIABLE, path);
-	s->lacks_login = s->rank == 0 && !slurm_add_login_environment(&s->payload.environment);
+	if (s->rank == 0 && !slurm_add_login_environment(&s->payload.environment))
+		slurm_job_log_warn("your login shell failed or took 2 minutes, so the job lacks "
+				   "its variables");
 	slurm_replace_environment(&s->payload.environment);
 	umask(s->payload.umask);
 	if (!path ||
@@ -707,6 +678,7 @@ int supervisor_run(const struct words *command)
 
 	s.started_ms = keeper_clock_ms();
 	s.notice = deadline_notice_take(DEADLINE_NOTICE_FD);
+	slurm_job_log_open();
 	if (prepare(&s, command) != 0)
 		return report_failed_start(&s);
 	s.signal_fd = slurm_catch_signals();
@@ -715,7 +687,6 @@ int supervisor_run(const struct words *command)
 			return report_failed_start(&s);
 	const int status = s.rank == 0 && start_script(&s) != 0 ? W_EXITCODE(1, 0) : serve(&s);
 
-	warn_of_unused_nodes(&s);
 	/* The script may end before the keeper has noticed a kill. */
 	if (s.is_out_of_memory || slurm_memory_was_exceeded(s.shape.node_memory))
 		return end_with(report_out_of_memory(&s));

@@ -20,6 +20,7 @@
 #include "cli/slurm/mpi/pmix_host.h"
 #include "cli/slurm/mpi/task_mpi.h"
 #include "cli/slurm/options/values.h"
+#include "cli/slurm/runtime/job_log.h"
 #include "cli/slurm/runtime/process.h"
 #include "cli/slurm/runtime/script_signal.h"
 #include "cli/slurm/runtime/task_input.h"
@@ -355,29 +356,27 @@ static void set_node_variables(const struct slurm_step *step)
 	umask(step->umask);
 }
 
-/* Returns the index of a task whose output a process still has open, or the number of tasks. */
-static uint32_t find_open_output(const struct tasks *t)
+static bool has_open_output(const struct tasks *t)
 {
 	for (uint32_t i = 0; i < t->step.task_count; i++)
 		for (int fd = STDOUT_FILENO; fd <= STDERR_FILENO; fd++)
 			if (t->items[i].fds[fd].fd >= 0)
-				return i;
-	return t->step.task_count;
+				return true;
+	return false;
 }
 
 static void relay_until_ended(struct tasks *t, struct pollfd *fds, int signal_fd)
 {
 	struct slurm_message message;
 
-	while (t->srun->fd >= 0 && (t->running > 0 || find_open_output(t) < t->step.task_count)) {
+	while (t->srun->fd >= 0 && (t->running > 0 || has_open_output(t))) {
 		const int timeout_ms = t->running > 0 || t->is_terminating
 					       ? -1
 					       : timeout_until(t->output_deadline_ms);
 
 		if (timeout_ms == 0) {
-			report(t, find_open_output(t),
-			       "srun: warning: killing background processes that still have the "
-			       "step's output open\n");
+			slurm_job_log_warn("killing background processes that still have the "
+					   "step's output open");
 			return;
 		}
 		fds[0] = (struct pollfd){.fd = signal_fd, .events = POLLIN};
@@ -434,7 +433,7 @@ void slurm_tasks_serve(struct slurm_connection *srun, int signal_fd, pid_t scrip
 	const char *warning = task_mpi_start(&t.mpi);
 
 	if (warning)
-		report(&t, 0, slurm_printf("srun: warning: %s\n", warning));
+		slurm_job_log_warn("%s", warning);
 	t.items = slurm_allocate(t.step.task_count, sizeof(*t.items));
 	for (uint32_t i = 0; i < t.step.task_count; i++) {
 		t.items[i].fds = fds + 2 + 3 * (size_t)i;
