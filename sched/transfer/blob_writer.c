@@ -94,21 +94,10 @@ void blob_writer_append(struct blob_writer *w, struct bytes data, struct outbox 
 	w->unwritten++;
 }
 
-/* A released version that takes over the data directory as a scheduler knows no UNSYNCED_MARKER, so
- * only what it would not trust goes without a sync. It cannot name a pack that has a head, and it
- * hashes a blob of one chunk before it confirms a copy, unless that is a part of a root. */
-static bool skips_sync(const struct blob_writer *w)
-{
-	const struct bytes start = bytes_of(w->hash.start, sizeof(w->hash.start));
-
-	return w->table->is_cache &&
-	       (w->hash.is_pack || (w->id.size <= FILE_CHUNK_MAX && !pack_may_be_headless(start)));
-}
-
 /* Without a sync, only the appends themselves tell whether the file is complete. */
 static void rename_if_cached(struct blob_writer *w, struct outbox *outbox)
 {
-	if (!blob_writer_awaits_sync(w) || !skips_sync(w))
+	if (!blob_writer_awaits_sync(w) || !w->table->is_cache)
 		return;
 	const struct blob_text to = blob_id_path(&w->id);
 	const struct effect rename = {.kind = EFFECT_RENAME,
@@ -134,7 +123,7 @@ void blob_writer_finish(struct blob_writer *w, const struct blob_id *expected,
 
 	if (stored && stored->is_wrong)
 		blob_table_remove(w->table, &w->id, outbox);
-	if (skips_sync(w))
+	if (w->table->is_cache)
 		rename_if_cached(w, outbox);
 	else if (w->defers_sync)
 		add_lazy_effect(w, (struct effect){.kind = EFFECT_SYNC}, outbox);

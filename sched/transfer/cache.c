@@ -1,4 +1,4 @@
-/* Lets a node that is no scheduler store some blobs without syncs (skips_sync() in blob_writer.c).
+/* Lets a node that is no scheduler store blobs without syncs.
  *
  * After a power failure such a file may have its name and not its content. UNSYNCED_MARKER is durable
  * before the first of them gets its name, and stays for as long as any may exist. A worker that finds

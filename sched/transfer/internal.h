@@ -126,7 +126,6 @@ static inline uint32_t chunk_len(const struct blob_id *id, uint64_t offset)
 
 /* --- schedulers.c: other schedulers, and requests to them --- */
 void schedulers_handle_member(struct transfer *t, const struct notification *notification);
-void schedulers_handle_removal(struct transfer *t, struct id id);
 bool schedulers_sent(const struct transfer *t, const struct event *frame);
 bool schedulers_any_live(const struct transfer *t);
 /* Whether one is down that may return with its blobs. */
@@ -283,8 +282,6 @@ void parts_for_each(struct transfer *t, const struct blob_id *id,
 		    void (*visit)(struct blob *blob, void *context), void *context);
 /* The scan's visit to the parts of a root that is here. Returns false while it has to wait. */
 bool parts_visit(struct transfer *t, const struct blob_id *root, enum blob_need need);
-/* Whether the replicated state may refer to roots. */
-bool parts_are_allowed(const struct transfer *t);
 void parts_answer_query(struct transfer *t, const struct caller *caller,
 			const struct rpc_request *request);
 

@@ -1,5 +1,4 @@
 /* Extends what the core does with a root to the parts that it lists. */
-#include "sched/state/schema_version.h"
 #include "sched/transfer/part_list.h"
 
 /* A failure is reported only once the files that are here have been checked, so that the client
@@ -191,22 +190,6 @@ bool parts_visit(struct transfer *t, const struct blob_id *root, enum blob_need 
 	return true;
 }
 
-bool parts_are_allowed(const struct transfer *t)
-{
-	return t->config.map && schema_version_read(t->config.map) >= SCHEMA_UPLOAD_PARTS;
-}
-
-static bool nodes_take(const struct transfer *t, const struct blob_parts *parts)
-{
-	const struct transfer_config *config = &t->config;
-
-	if (!parts_are_allowed(t) ||
-	    (parts->has_heads && schema_version_read(config->map) < SCHEMA_PACK_HEADS))
-		return false;
-	return !config->workers_take_parts ||
-	       config->workers_take_parts(config->context, parts->has_heads);
-}
-
 void parts_answer_query(struct transfer *t, const struct caller *caller,
 			const struct rpc_request *request)
 {
@@ -214,13 +197,13 @@ void parts_answer_query(struct transfer *t, const struct caller *caller,
 	struct upload_query query;
 	struct blob_parts parts;
 
+	if (!t->config.map) {
+		caller_refuse(caller, EXIT_DENIED, "only schedulers store uploads", t->outbox);
+		return;
+	}
 	if (upload_query_decode(request->arguments, &query) != OK ||
 	    blob_parts_decode(query.parts, &parts) != OK) {
 		caller_refuse(caller, EXIT_USAGE, "cannot decode the list of parts", t->outbox);
-		return;
-	}
-	if (!nodes_take(t, &parts)) {
-		caller_refuse(caller, EXIT_USAGE, "some nodes take only archives", t->outbox);
 		return;
 	}
 	for (uint32_t i = 0; i < parts.count; i++) {

@@ -139,9 +139,8 @@ static struct blob_status decode_answer(struct bytes frame)
 	struct rpc_response response;
 	struct blob_status status;
 
-	if (rpc_response_decode(frame, &response) != OK || response.code == EXIT_USAGE)
-		return (struct blob_status){.state = BLOB_UNSUPPORTED};
-	if (blob_status_decode(response.body, &status) != OK)
+	if (rpc_response_decode(frame, &response) != OK ||
+	    blob_status_decode(response.body, &status) != OK)
 		return (struct blob_status){.state = BLOB_UNREACHABLE};
 	return status;
 }

@@ -14,7 +14,6 @@
 #include "core/base/must.h"
 #include "sched/proto/exec/spool_path.h"
 #include "sched/proto/results/results_footer.h"
-#include "sched/state/schema_version.h"
 #include "sched/transfer/internal.h"
 
 /* Copies of results may take this part of the quota. Nothing evicts them, and input needs the rest. */
@@ -51,7 +50,7 @@ struct result_pull {
 	struct blob_writer *writer;
 	/* Both are 0 until the first chunk, and may shrink with the last. */
 	uint64_t file_size;
-	uint64_t size; /* of the blob, which older directors end with the archive */
+	uint64_t size; /* of the blob; an older copy ends with the archive */
 	uint64_t received, requested;
 	uint64_t request_ids[FETCH_WINDOW]; /* unanswered, oldest first */
 	uint32_t in_flight;
@@ -258,9 +257,7 @@ static enum copy_state take_header(struct transfer *t, struct result_pull *pull,
 	pull->file_size = results_file_size_max(archive_end);
 	if (data.len < FILE_CHUNK_MAX)
 		pull->file_size = min_u64(pull->file_size, data.len);
-	const bool keeps_footer = known_size > 0
-					  ? known_size > archive_end
-					  : schema_version_read(t->config.map) >= SCHEMA_CHECKSUMS;
+	const bool keeps_footer = known_size == 0 || known_size > archive_end;
 
 	pull->size = keeps_footer ? pull->file_size : min_u64(pull->file_size, archive_end);
 	if (!decide_on_room(t, pull, pull->size))

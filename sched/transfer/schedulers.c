@@ -4,7 +4,6 @@
 #include "core/base/grow.h"
 #include "core/machine/respond.h"
 #include "sched/job/records/state_key.h"
-#include "sched/state/schema_version.h"
 #include "sched/transfer/internal.h"
 
 #define REPLACED_WAIT_US (86400 * SECOND_US)
@@ -95,15 +94,6 @@ void schedulers_handle_member(struct transfer *t, const struct notification *not
 	else if (!(info->roles & ROLE_SCHEDULER)) /* it has returned as a worker */
 		known->awaited_until_us = 0;
 	memcpy(known->name, info->name, sizeof(known->name));
-}
-
-/* Below SCHEMA_REMOVALS, only the director that removes a scheduler learns of that. */
-void schedulers_handle_removal(struct transfer *t, struct id id)
-{
-	struct scheduler_peer *known = find_scheduler(t, id);
-
-	if (known && (!t->config.map || schema_version_read(t->config.map) < SCHEMA_REMOVALS))
-		known->awaited_until_us = 0;
 }
 
 bool schedulers_sent(const struct transfer *t, const struct event *frame)

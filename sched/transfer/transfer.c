@@ -73,9 +73,6 @@ void transfer_step(struct transfer *t, const struct event *event, struct outbox 
 
 		if (kind == NOTIFY_MEMBER) {
 			schedulers_handle_member(t, &event->notification);
-		} else if (kind == NOTIFY_RELEASE_VOTE &&
-			   event->notification.vote_release.leaving) {
-			schedulers_handle_removal(t, event->notification.vote_release.node);
 		} else if (kind == NOTIFY_APPLIED || kind == NOTIFY_RESTORED) {
 			t->scan.stale = true;
 			t->scan.waiting = false; /* the record at the cursor may have changed */
@@ -260,10 +257,6 @@ static bool refuse_unless_stored(struct transfer *t, const struct caller *caller
 				      t->outbox);
 			return true;
 		}
-		if (ids[i]->parts_size > 0 && !parts_are_allowed(t)) {
-			caller_send_failure(caller, BLOB_UNSUPPORTED, NULL, t->outbox);
-			return true;
-		}
 		const struct replica_state replica = replicas_want(t, ids[i]);
 
 		if (worse(worst.state, replica.state) == replica.state)
@@ -280,14 +273,6 @@ static void serve_backup(struct transfer *t, const struct caller *caller,
 {
 	struct blob *blob = blob_table_find(&t->table, &args->id);
 
-	/* An older client would take the root and its packs for damaged. */
-	if (blob_parts_have_heads(&args->id) && !args->knows_heads) {
-		caller_refuse(caller, EXIT_USAGE,
-			      "this witan is too old to verify that upload; take the backup with "
-			      "version 0.5.0 or later",
-			      t->outbox);
-		return;
-	}
 	if (blob && args->was_damaged)
 		blob->is_suspect = true;
 	const enum blob_state state = blob && !blob->is_suspect

@@ -15,7 +15,6 @@
 #include "sched/job/spec/submit_request.h"
 #include "sched/proto/files/blob_parts.h"
 #include "sched/proto/files/pack_head.h"
-#include "sched/state/schema_version.h"
 #include "sched/transfer/limits.h"
 #include "sched/transfer/transfer.h"
 
@@ -37,7 +36,6 @@ static struct world {
 	} files[FILES_MAX];
 	uint64_t now_us, limit;
 	uint32_t uid;
-	bool has_old_worker;
 	enum err sync_result;
 	uint32_t syncs;
 	int code;
@@ -231,13 +229,6 @@ static void put_job(struct blob_id upload, bool has_failed)
 	put(state_key_bytes(&key), job_encode(&job, &w.arguments));
 }
 
-static bool workers_take_parts(const void *context, bool have_heads)
-{
-	(void)have_heads;
-	(void)context;
-	return !w.has_old_worker;
-}
-
 static uint64_t stored_files_limit(const void *context, const struct rpc_request *request)
 {
 	(void)context;
@@ -259,13 +250,11 @@ static int set_up(void **state)
 {
 	(void)state;
 	w = (struct world){.map = kv_open(FRAME_MAX), .outbox = outbox_open(), .limit = UINT64_MAX};
-	w.t = transfer_open(&(struct transfer_config){.map = w.map,
-						      .workers_take_parts = workers_take_parts,
-						      .stored_files_limit = stored_files_limit},
-			    &(struct disk_reader){.list = list_nothing}, 0);
+	w.t = transfer_open(
+		&(struct transfer_config){.map = w.map, .stored_files_limit = stored_files_limit},
+		&(struct disk_reader){.list = list_nothing}, 0);
 	buffer_init(&w.arguments, FRAME_MAX);
 	buffer_init(&w.body, FRAME_MAX);
-	put(schema_version_key(), schema_version_encode(SCHEMA_PACK_HEADS, &w.arguments));
 	notify((struct notification){.kind = NOTIFY_LEADER, .leader.node_id = {{3}}});
 	advance(1);
 	return 0;
@@ -308,19 +297,6 @@ static void admission_needs_a_valid_root_and_every_part(void **state)
 	advance(BLOB_CHECK_US);
 	assert_int_equal(submit(root), EXIT_USAGE);
 	assert_false(is_reported(a));
-}
-
-static void older_nodes_make_clients_send_archives(void **state)
-{
-	const struct blob_id a = part("a"), root = root_of(a, part("b"));
-
-	(void)state;
-	w.has_old_worker = true;
-	assert_int_equal(query(a), EXIT_USAGE);
-	w.has_old_worker = false;
-	put(schema_version_key(), schema_version_encode(SCHEMA_WORKLOADS, &w.arguments));
-	assert_int_equal(query(a), EXIT_USAGE);
-	assert_int_equal(submit(root), EXIT_ERROR);
 }
 
 static void only_the_parts_of_a_job_are_kept_and_served(void **state)
@@ -491,7 +467,6 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(a_hash_gives_no_access_to_another_owners_part),
 		TEST(admission_needs_a_valid_root_and_every_part),
-		TEST(older_nodes_make_clients_send_archives),
 		TEST(only_the_parts_of_a_job_are_kept_and_served),
 		TEST(a_report_of_damage_deletes_only_a_damaged_copy),
 		TEST(an_owners_limit_counts_needed_parts_once),

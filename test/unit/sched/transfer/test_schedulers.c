@@ -71,20 +71,6 @@ static void scheduler_that_became_a_worker_is_not_awaited(void **state)
 	free(t.schedulers);
 }
 
-static void removed_scheduler_is_not_awaited(void **state)
-{
-	struct transfer t = with_first_of_two_down();
-	const struct event removal = {
-		.kind = EVENT_NOTIFICATION,
-		.notification = {.kind = NOTIFY_RELEASE_VOTE,
-				 .vote_release = {.node = {{1}}, .leaving = true}}};
-
-	(void)state;
-	transfer_step(&t, &removal, NULL);
-	assert_true(schedulers_all_live(&t));
-	free(t.schedulers);
-}
-
 static void recorded_removal_ends_the_wait_on_every_scheduler(void **state)
 {
 	const struct state_key key = state_key_removal((struct id){{1}});
@@ -180,7 +166,6 @@ int main(void)
 		cmocka_unit_test(replaced_scheduler_is_awaited_for_a_day),
 		cmocka_unit_test(scheduler_that_returned_is_no_longer_replaced),
 		cmocka_unit_test(scheduler_that_became_a_worker_is_not_awaited),
-		cmocka_unit_test(removed_scheduler_is_not_awaited),
 		cmocka_unit_test(recorded_removal_ends_the_wait_on_every_scheduler),
 		cmocka_unit_test(expiry_of_a_former_worker_is_not_a_removal),
 		cmocka_unit_test(unregistered_scheduler_is_awaited_for_a_day),
