@@ -144,7 +144,6 @@ int command_send_files(struct command_context *ctx, struct submission *submissio
 int command_send_submission(struct command_context *ctx, struct submission *submission,
 			    struct id *job)
 {
-	submission->line = submission->is_resumable ? NULL : ctx->line;
 	const int code = submission_send(submission, ctx->client, job);
 
 	if (code != EXIT_OK)

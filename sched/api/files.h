@@ -21,7 +21,7 @@ struct upload_session {
 	struct id node; /* where the writes go */
 	uint64_t serial;
 	bool forwarded;    /* the content will cross the network */
-	uint64_t size_max; /* the node's files_max; 0 from older nodes */
+	uint64_t size_max; /* the node's files_max */
 };
 
 MUST_USE enum err upload_session_encode(const struct upload_session *session, struct buffer *out);
@@ -31,7 +31,7 @@ MUST_USE enum err upload_session_decode(struct bytes body, struct upload_session
 
 /* An empty last write at offset 0 discards the upload.
  *
- * From SCHEMA_PACK_HEADS, if a last write `continues`, the blob with the next `index` follows. Its
+ * If a last write `continues`, the blob with the next `index` follows. Its
  * response has the blob's id, but is BLOB_PENDING: the blob is durable only with the session's
  * final one. */
 struct upload_write {
@@ -49,7 +49,7 @@ MUST_USE enum err upload_write_encode(const struct upload_write *write, struct b
 MUST_USE enum err upload_write_decode(struct bytes body, struct upload_write *out);
 
 /* --- RPC_UPLOAD_QUERY: upload_query -> a byte for each part, not encoded, which is 1 if the director
- *     has it from this user. EXIT_USAGE means: send an archive. --- */
+ *     has it from this user. --- */
 
 struct upload_query {
 	struct bytes parts; /* as in a root (sched/proto/files/blob_parts.h) */
@@ -138,8 +138,8 @@ struct results_page {
 	struct bytes download; /* the job's patterns; empty if it has none */
 	uint32_t cursor;       /* 0 on the last page */
 	uint32_t forgotten;    /* elements of the whole array that are lost with their records */
-	uint64_t age_us;       /* since the job was submitted; 0 from older directors */
-	uint32_t not_run;      /* elements from this page to the next; 0 from older directors */
+	uint64_t age_us;       /* since the job was submitted */
+	uint32_t not_run;      /* elements from this page to the next */
 	uint64_t receipt;      /* for RPC_RESULTS_CONFIRM; 0 if this caller cannot confirm */
 	uint32_t released;     /* elements from this page to the next that the owner has given up */
 	uint32_t count;

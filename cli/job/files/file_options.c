@@ -245,40 +245,6 @@ int file_options_send(const struct command_line *line, const struct job_file_upl
 	return code;
 }
 
-static bool replace_upload(struct buffer *request, const struct blob_id *upload)
-{
-	AUTO_BUFFER changed = BUFFER_INIT(request->limit);
-	struct submit_request job;
-
-	if (submit_request_decode(buffer_bytes(request), &job) != OK ||
-	    blob_id_equal(&job.spec.exec_options.files.upload, upload))
-		return false;
-	job.spec.exec_options.files.upload = *upload;
-	if (submit_request_encode(&job, &changed) != OK)
-		return false;
-	buffer_clear(request);
-	buffer_must_append(request, buffer_bytes(&changed));
-	return true;
-}
-
-bool file_options_use_legacy_upload(const struct command_line *line,
-				    const struct job_file_uploads *listed, struct client *c,
-				    struct buffer *request)
-{
-	AUTO_UPLOAD_ORIGIN origin = {0};
-	char error[sizeof(c->error)];
-	struct blob_id upload;
-
-	if (file_options_read_origin(line, listed, &origin) != EXIT_OK || origin.paths.len == 0)
-		return false;
-	memcpy(error, c->error, sizeof(error));
-	const int code = upload_paths_legacy(c, origin.directory, buffer_bytes(&origin.paths),
-					     option_is_set(line, "--reread"), &upload);
-
-	memcpy(c->error, error, sizeof(error));
-	return code == EXIT_OK && replace_upload(request, &upload);
-}
-
 static int add_upload_id(struct buffer *text, const struct blob_id *id)
 {
 	AUTO_BUFFER original = *text;

@@ -69,11 +69,6 @@ int file_options_read_uploads(const struct command_line *line,
 int file_options_send(const struct command_line *line, const struct job_file_uploads *listed,
 		      struct client *c, struct line_file *inputs, struct buffer *request,
 		      bool *has_results);
-/* Upload the files of an encoded request again as version 0.4.0 did, and name that upload instead.
- * Returns whether the request has changed. Keeps the client's error. */
-bool file_options_use_legacy_upload(const struct command_line *line,
-				    const struct job_file_uploads *listed, struct client *c,
-				    struct buffer *request);
 /* For a service or calendar entry: send the files that the valid `text` lists, and add its
  * `upload_id`. */
 int file_options_store_uploads(const struct command_line *line, struct client *c,

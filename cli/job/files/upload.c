@@ -33,8 +33,6 @@ struct uploader {
 	struct bytes rows; /* see PREPARE_ROWS_FORMAT; empty if they have no files of their own */
 	struct buffer *selections; /* with `rows` */
 	int fd;
-	enum pack_format format;
-	bool is_legacy;          /* see PREPARE_LEGACY_FORMAT */
 	bool is_whole;           /* sent as one blob, instead of only what has changed */
 	bool is_hashed;          /* `expected` was known before sending */
 	struct blob_id expected; /* the size and hash of the blob */
@@ -54,9 +52,7 @@ static int rewind_content(struct uploader *u, const char *activity)
 		return lseek(u->fd, 0, SEEK_SET) == 0
 			       ? EXIT_OK
 			       : client_fail(u->c, EXIT_ERROR, strerror(errno));
-	const char *verb = u->is_legacy ? PACK_LEGACY_VERB : "pack";
-
-	if (!files_child_start(&u->packer, verb, u->directory, u->paths, STDOUT_FILENO))
+	if (!files_child_start(&u->packer, "pack", u->directory, u->paths, STDOUT_FILENO))
 		return client_fail(u->c, EXIT_ERROR, "");
 	u->fd = u->packer.fd;
 	return EXIT_OK;
@@ -170,17 +166,10 @@ static bool asks_first(const struct uploader *u)
 	return u->tries > 0 || u->c->remote || u->stream.session.forwarded;
 }
 
-static const char *format_argument(const struct uploader *u)
-{
-	if (u->rows.len > 0)
-		return PREPARE_ROWS_FORMAT;
-	return u->is_legacy ? PREPARE_LEGACY_FORMAT : pack_format_name(u->format);
-}
-
 static bool start_preparing(struct uploader *u)
 {
 	const char *verb = u->rereads ? "reread" : "prepare";
-	const char *format = format_argument(u);
+	const char *format = u->rows.len > 0 ? PREPARE_ROWS_FORMAT : PREPARE_PLAIN_FORMAT;
 	char numbers[48];
 	const int len = snprintf(numbers, sizeof(numbers), "%" PRIu64 "%c%" PRIu32 "%c%s",
 				 size_max(u), '\0', u->preparations++, '\0', format);
@@ -198,7 +187,7 @@ static bool start_preparing(struct uploader *u)
 }
 
 /* Has witan-files check the files, and sends what has changed or a small archive. If they need a
- * whole archive instead, or the director refuses their format, it only sets `is_whole`. */
+ * whole archive instead, it only sets `is_whole`. */
 static int send_changes(struct uploader *u)
 {
 	enum prepare_message last;
@@ -208,8 +197,8 @@ static int send_changes(struct uploader *u)
 		return client_fail(u->c, EXIT_ERROR, "");
 	u->meter = transfer_meter_start("uploading", 0);
 	int code = upload_parts_serve(&(struct parts_exchange){&u->stream, &u->meter, u->fd,
-							       u->format, asks_first(u),
-							       &u->expected, u->selections},
+							       asks_first(u), &u->expected,
+							       u->selections},
 				      &last);
 
 	if (code != EXIT_OK || *u->c->interrupted)
@@ -275,13 +264,6 @@ static int try_upload(struct uploader *u)
 		return client_fail(u->c, upload_refuse_input(size_max(u)), "");
 	if (!u->is_whole)
 		code = send_changes(u);
-	if (code == EXIT_OK && u->stream.takes_no_parts && u->rows.len > 0)
-		return client_fail(u->c, EXIT_USAGE, ERROR_ROW_FILES_UNSUPPORTED);
-	if (code == EXIT_OK && u->stream.takes_no_parts && u->format == PACKS_WITH_HEADS) {
-		u->format = PACKS_HEADLESS;
-		u->is_whole = false;
-		code = send_changes(u);
-	}
 	if (code == EXIT_NO_DIRECTOR && is_already_stored(u))
 		return EXIT_OK;
 	return code == EXIT_OK && u->is_whole ? send_whole(u) : code;
@@ -372,20 +354,6 @@ int upload_rows(struct client *c, const struct upload_origin *shared, struct byt
 			     .paths = buffer_bytes(&shared->paths),
 			     .rows = rows,
 			     .selections = selections};
-
-	return upload(&u, out);
-}
-
-int upload_paths_legacy(struct client *c, const char *directory, struct bytes paths, bool rereads,
-			struct blob_id *out)
-{
-	struct uploader u = {.c = c,
-			     .rereads = rereads,
-			     .directory = directory,
-			     .paths = paths,
-			     .format = PACKS_HEADLESS,
-			     .is_legacy = true,
-			     .preparations = 1}; /* the first upload has printed the warnings */
 
 	return upload(&u, out);
 }

@@ -7,9 +7,6 @@
 #include "cli/job/files/upload_origin.h"
 #include "sched/proto/files/job_files.h"
 
-#define ERROR_ROW_FILES_UNSUPPORTED                                                                \
-	"--each-file, and columns in --upload or --download, need 0.6.0 or later on every node"
-
 /* The director's files_max, or BLOB_SIZE_MAX if it does not tell. Prints nothing. */
 uint64_t upload_size_max(struct client *c);
 /* Report that standard input exceeds that limit. */
@@ -21,10 +18,6 @@ int upload_paths(struct client *c, const char *directory, struct bytes paths, bo
 /* The same for rows with files of their own (sched/proto/files/prepare_protocol.h). */
 int upload_rows(struct client *c, const struct upload_origin *shared, struct bytes rows,
 		bool rereads, struct blob_id *out, struct buffer *selections);
-/* As upload_paths(), in the formats of version 0.4.0, which give the id that the same files had then. It may
- * fail without a message if they cannot have been uploaded in that way. */
-int upload_paths_legacy(struct client *c, const char *directory, struct bytes paths, bool rereads,
-			struct blob_id *out);
 /* Upload the copy of standard input in `fd`. `id` has the size and hash of the original, and becomes
  * the upload's id. */
 int upload_input(struct client *c, int fd, struct blob_id *id);

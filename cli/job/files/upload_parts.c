@@ -60,16 +60,9 @@ static struct blob_id plain_id(struct bytes content)
 	return id;
 }
 
-static bool has_heads(const struct server *s)
-{
-	return s->x->format == PACKS_WITH_HEADS;
-}
-
-/* A scheduler that knows no heads takes one blob in each session. */
 static int send_part(const struct server *s, struct bytes content, const struct blob_id *id)
 {
-	const struct upload_write write = {
-		.data = content, .continues = has_heads(s), .is_pack = has_heads(s)};
+	const struct upload_write write = {.data = content, .continues = true, .is_pack = true};
 
 	return upload_stream_put(s->x->stream, write, id, s->x->meter);
 }
@@ -83,7 +76,7 @@ static int release_held(struct server *s, struct blob_id *next)
 	const bool is_wanted = s->held.len > 0 && !stream->has_part;
 
 	if (code == EXIT_OK && next) {
-		must_ok(blob_parts_encode(next, 1, has_heads(s), &list));
+		must_ok(blob_parts_encode(next, 1, true, &list));
 		code = upload_stream_ask(stream, buffer_bytes(&list));
 	}
 	if (code == EXIT_OK && is_wanted)
@@ -97,10 +90,10 @@ static int store_part(struct server *s)
 	const struct bytes content = buffer_bytes(&s->body);
 	const uint32_t head_size = pack_head_size(content);
 
-	if ((head_size > 0) != has_heads(s) || head_size >= content.len)
+	if (head_size == 0 || head_size >= content.len)
 		return client_fail(s->x->stream->c, EXIT_ERROR,
 				   "witan-files is of another version");
-	struct blob_id id = has_heads(s) ? pack_head_id(content) : plain_id(content);
+	struct blob_id id = pack_head_id(content);
 
 	if (!s->x->asks_first)
 		return send_part(s, content, &id);
@@ -162,7 +155,6 @@ int upload_parts_serve(const struct parts_exchange *exchange, enum prepare_messa
 
 	buffer_init(&s.body, PREPARE_MESSAGE_MAX);
 	buffer_init(&s.held, PREPARE_MESSAGE_MAX);
-	exchange->stream->takes_no_parts = false;
 	do {
 		*last = receive_message(&s);
 		code = handle_message(&s, *last);
@@ -170,8 +162,5 @@ int upload_parts_serve(const struct parts_exchange *exchange, enum prepare_messa
 		 (*last == PREPARE_QUERY || *last == PREPARE_PART || *last == PREPARE_SELECTIONS));
 	buffer_fini(&s.body);
 	buffer_fini(&s.held);
-	if (!exchange->stream->takes_no_parts)
-		return code;
-	*last = PREPARE_ARCHIVE;
-	return upload_stream_drain(exchange->stream);
+	return code;
 }

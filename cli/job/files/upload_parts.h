@@ -10,12 +10,11 @@ struct parts_exchange {
 	struct upload_stream *stream;
 	struct transfer_meter *meter;
 	int fd;
-	enum pack_format format;
 	bool asks_first;           /* whether the director has a part, before sending it */
 	struct blob_id *root;      /* set before the root is sent */
 	struct buffer *selections; /* receives PREPARE_SELECTIONS; may be NULL */
 };
 
-/* Serve witan-files up to its last message, which becomes PREPARE_ARCHIVE if the stream
- * `takes_no_parts` of this format, and 0 if witan-files has ended without one. The root is sent last. */
+/* Serve witan-files up to its last message, which is 0 if it has ended without one. The root is sent
+ * last. */
 int upload_parts_serve(const struct parts_exchange *exchange, enum prepare_message *last);

@@ -25,9 +25,6 @@ int upload_stream_open(struct upload_stream *s)
 	const int code = client_try(s->c, RPC_UPLOAD_BEGIN, id_none, RPC_NO_ARGUMENTS,
 				    CALL_TIMEOUT_MS, &body);
 
-	if (client_is_unsupported(s->c, code))
-		return client_fail(s->c, code,
-				   "a node's version does not support files; upgrade it");
 	if (code != EXIT_OK)
 		return code;
 	s->index = 0;
@@ -94,16 +91,9 @@ static int handle_written(struct upload_stream *s, uint64_t request_id, struct b
 	return upload_stream_check_id(s, &status.id, &blob->id);
 }
 
-/* A node that predates the query refuses it like a director that has older workers. */
-static bool refuses_parts(int query_code)
-{
-	return query_code == EXIT_USAGE || query_code == EXIT_DENIED;
-}
-
 static int handle_answer(struct upload_stream *s, const struct rpc_response *response)
 {
 	s->query_id = 0;
-	s->takes_no_parts = refuses_parts(response->code);
 	if (response->code != EXIT_OK)
 		return client_fail_response(s->c, response);
 	if (response->body.len != 1)
@@ -247,7 +237,6 @@ int upload_stream_query(struct upload_stream *s, struct bytes list, struct bytes
 	code = client_try(s->c, RPC_UPLOAD_QUERY, id_none,
 			  ARGUMENTS(upload_query_encode, &(struct upload_query){list}),
 			  CALL_TIMEOUT_MS, stored);
-	s->takes_no_parts = refuses_parts(code);
 	if (code != EXIT_OK)
 		return code;
 	if (blob_parts_decode(list, &parts) != OK || stored->len != parts.count)

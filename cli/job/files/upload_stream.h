@@ -24,7 +24,6 @@ struct upload_stream {
 
 	uint64_t query_id; /* 0 once it is answered */
 	bool has_part;     /* the answer */
-	bool takes_no_parts;
 };
 
 MUST_USE int upload_stream_open(struct upload_stream *s);

@@ -9,15 +9,11 @@
 #include "cli/base/retry.h"
 #include "cli/client/failover.h"
 #include "cli/format/director_row.h"
-#include "cli/format/listing_reader.h"
-#include "cli/job/files/upload.h"
 #include "cli/job/submit/idempotency_key.h"
 #include "core/base/must.h"
-#include "core/proto/node_columns.h"
 #include "sched/api/jobs.h"
 #include "sched/job/launch.h"
 #include "sched/proto/exec/reserved_variables.h"
-#include "sched/state/schema_version.h"
 
 /* The status request could delay a submission, so an ordinary failover goes without it. */
 #define FAILOVER_MS 2000
@@ -77,51 +73,6 @@ static bool database_stays_down(struct client *c, int64_t *since_ms)
 	return monotonic_ms() - *since_ms >= DATABASE_WAIT_MS;
 }
 
-/* Such a director takes a job with a newer attribute for malformed. Keeps the client's error. */
-static bool has_scheduler_below(struct client *c, uint32_t schema_version)
-{
-	char error[sizeof(c->error)];
-	struct bytes status;
-	bool is_old = false;
-
-	memcpy(error, c->error, sizeof(error));
-	const int code = client_try(c, RPC_DIRECTOR_STATUS, id_none, RPC_NO_ARGUMENTS,
-				    STATUS_TIMEOUT_MS, &status);
-	memcpy(c->error, error, sizeof(error));
-	struct table table = table_decode_or_empty(code == EXIT_OK ? status : BYTES(""));
-
-	for (uint32_t row = 0; row < table.row_count; row++) {
-		const struct listing_cell level =
-			column_read(&table, row, &director_columns[DIRECTOR_MEMBER_SCHEMA_VERSION]);
-
-		is_old |= level.kind == CELL_U64 && level.number < schema_version;
-	}
-	table_fini(&table);
-	return is_old;
-}
-
-static bool has_row_files(const struct submission *submission)
-{
-	struct submit_request job;
-
-	return submission->method == RPC_SUBMIT &&
-	       submit_request_decode(buffer_bytes(&submission->request), &job) == OK &&
-	       job.spec.row_files.len > 0;
-}
-
-/* The key may stand for the same job with an upload from version 0.4.0, in which the same files had
- * another id. Returns true, at most once, if the request should be repeated with that id. */
-static bool switch_to_legacy_upload(struct submission *submission, struct client *c)
-{
-	const struct command_line *line = submission->line;
-
-	if (!line || submission->method != RPC_SUBMIT || !submission->has_explicit_key ||
-	    submission->line_file.has_selections)
-		return false;
-	submission->line = NULL;
-	return file_options_use_legacy_upload(line, &submission->uploads, c, &submission->request);
-}
-
 static int call_until_answered(struct submission *submission, struct client *c, struct bytes *body)
 {
 	struct retry retry = retry_forever(RETRY_REQUEST);
@@ -139,24 +90,8 @@ static int call_until_answered(struct submission *submission, struct client *c, 
 			idempotency_key_drop_time(submission->key, &submission->request);
 			continue;
 		}
-		if (code == EXIT_USAGE && c->error_kind == RPC_ERROR_CONFLICT &&
-		    switch_to_legacy_upload(submission, c))
-			continue;
 		if (code == EXIT_INTERRUPTED)
 			return fail_outcome_unknown(submission, code, c->error);
-		if (code == EXIT_USAGE && submission->method == RPC_LINES_PUT)
-			return fail(code,
-				    "cannot store the lines: %s; upgrade the local node and the "
-				    "schedulers",
-				    c->error);
-		if (code == EXIT_USAGE && submission->line_file.columns.len > 0 &&
-		    has_scheduler_below(c, SCHEMA_TABLES))
-			return fail(code,
-				    "--each-row and --each need 0.5.0 or later on every node; "
-				    "`witan director -o wide` shows a LEVEL below 8");
-		if (code == EXIT_USAGE && has_row_files(submission) &&
-		    has_scheduler_below(c, SCHEMA_ROW_FILES))
-			return fail(code, ERROR_ROW_FILES_UNSUPPORTED);
 		if (!disconnected && code != EXIT_NO_DIRECTOR && code != EXIT_TIMEOUT)
 			return fail(code, "%s", c->error);
 		if (c->wait == WAIT_DECLINED)

@@ -20,8 +20,6 @@ struct submission {
 	bool may_be_accepted;       /* sending it has failed, but perhaps too late */
 	struct line_file line_file; /* stored before the job, if it has lines */
 	struct job_file_uploads uploads;
-	/* Names the files to upload, with `uploads`. NULL if they cannot be sent again. */
-	const struct command_line *line;
 };
 
 /* Validate a job and make it the request. Prints any error and returns the exit code. */

@@ -10,8 +10,8 @@ import warnings
 from typing import Any, Iterable, Iterator, Mapping, Sequence
 
 from . import files, tables
-from .errors import ApiError, IncompleteOutputError, JobError
-from .job import CommandFailure, Job, Result, describe_failure
+from .errors import IncompleteOutputError, JobError
+from .job import Job, Result, describe_failure
 from .login import find_login
 from .transport import Transport, with_query
 
@@ -85,26 +85,16 @@ class Client:
         if paths := files.path_list(upload):
             # A repeated key needs the same upload id, but the CLI's depends on its cache.
             fields["upload_id"] = "" if key else files.upload_changes(self._transport, paths)
-        is_packed_by_cli = False
         if paths and not fields["upload_id"]:
             with tempfile.TemporaryFile() as archive:
-                is_packed_by_cli = files.pack(paths, archive)
+                files.pack(paths, archive)
                 fields["upload_id"] = files.upload(self._transport, archive)
         if stdin:
             content = io.BytesIO(stdin.encode() if isinstance(stdin, str) else stdin)
             fields["stdin_id"] = files.upload(self._transport, content)
         path = with_query("/v1/jobs", {"session": fields.pop("session", None)})
         body = json.loads(json.dumps(fields, default=job_id))
-        try:
-            response = self.request("POST", path, body, key=key or str(uuid.uuid4()))
-        except ApiError as error:
-            if not (key and is_packed_by_cli and error.code == "conflict"):
-                raise
-            # The key may be from version 0.4.0, in which the same files had another id.
-            upload_id = files.upload_legacy(self._transport, paths)
-            if not upload_id:
-                raise
-            response = self.request("POST", path, {**body, "upload_id": upload_id}, key=key)
+        response = self.request("POST", path, body, key=key or str(uuid.uuid4()))
         for warning in response["warnings"]:
             warnings.warn(warning, stacklevel=2)
         return self.job(response["id"])
@@ -134,8 +124,6 @@ class Client:
         if check and not status["succeeded"]:
             raise JobError(f"{describe_failure(status)}\n{stderr[-2000:].decode(errors='replace')}".strip(), status)
         reason = status.get("failure") or status["reason"]
-        if reason and not status["reason"]:
-            reason = CommandFailure(reason)
         result = Result(job, status["succeeded"], status["exit_code"], reason, stdout, stderr)
         if losses:
             raise IncompleteOutputError("; ".join(dict.fromkeys(losses)), result)

@@ -12,7 +12,7 @@ import subprocess
 import tarfile
 import tempfile
 from pathlib import Path, PurePosixPath
-from typing import IO, Any, Iterable, NamedTuple, Union
+from typing import IO, Any, Iterable, Union
 
 from .errors import ApiError, WitanError
 from .transport import Interrupted, Transport, with_query
@@ -49,11 +49,8 @@ class Packer(tarfile.TarFile):
             raise WitanError(f"cannot read {tarinfo.name}: its size is not that of its content; use a copy of it")
 
 
-def pack(paths: list[str], out: IO[bytes]) -> bool:
-    """Write a tar archive with the names that `witan run --upload` gives the files.
-
-    Returns whether witan-files has written it.
-    """
+def pack(paths: list[str], out: IO[bytes]) -> None:
+    """Write a tar archive with the names that `witan run --upload` gives the files."""
     try:
         if paths and os.path.exists(".witanignore"):
             raise HasIgnoreFile()
@@ -68,12 +65,10 @@ def pack(paths: list[str], out: IO[bytes]) -> bool:
         out.seek(0)
         out.truncate()
         pack_as_cli(paths, out)
-        return True
-    return False
 
 
-def pack_as_cli(paths: list[str], out: IO[bytes], verb: str = "pack") -> None:
-    packer = subprocess.run(["witan-files", verb, ".", *paths], stdout=out, stderr=subprocess.PIPE)
+def pack_as_cli(paths: list[str], out: IO[bytes]) -> None:
+    packer = subprocess.run(["witan-files", "pack", ".", *paths], stdout=out, stderr=subprocess.PIPE)
     if packer.returncode:
         raise WitanError(packer.stderr.decode(errors="replace").strip()) from None
 
@@ -97,16 +92,6 @@ def upload(transport: Transport, content: IO[bytes]) -> str:
         return str(response["id"])
 
     return transport.retry(send)
-
-
-def upload_legacy(transport: Transport, paths: list[str]) -> str:
-    """Store the archive that witan-files wrote in version 0.4.0. Returns its id, or "" after a failure."""
-    with tempfile.TemporaryFile() as archive:
-        try:
-            pack_as_cli(paths, archive, "pack-legacy")
-            return upload(transport, archive)
-        except WitanError:
-            return ""
 
 
 def differs_in_cli(path: str) -> bool:
@@ -134,7 +119,7 @@ def upload_changes(transport: Transport, paths: list[str]) -> str:
     except OSError:  # such as too many paths for a command line
         return ""
     for line in result.stderr.splitlines():
-        # EX_USAGE is from an older CLI, or for a fault in the files, which packing them raises.
+        # EX_USAGE is for a fault in the files, which packing them raises.
         if "warning:" in line or result.returncode not in (0, os.EX_USAGE):
             logging.getLogger(__package__).warning(line)
     return result.stdout.strip() if result.returncode == 0 else ""
@@ -158,24 +143,14 @@ def receive(transport: Transport, path: str, out: IO[bytes]) -> str:
     return str(receipt)
 
 
-class Download(NamedTuple):
-    has_report: bool  # the server looked for losses, as it does after version 0.3.0
-    receipt: str  # for confirming the results; empty if this client cannot
-
-
-def download(transport: Transport, path: str, out: IO[bytes]) -> Download:
-    """Store the archive in `out`. A server before 0.5.0 takes that as a confirmation."""
-    def receive_with_warnings() -> Download:
-        for query in ("warnings=true&confirm=false", "warnings=true"):
-            try:
-                return Download(True, receive(transport, f"{path}?{query}", out))
-            except ApiError as error:
-                if error.code != "invalid_request":
-                    raise
-            except Interrupted:
-                explain_interruption(transport, path)
-                raise
-        return Download(False, receive(transport, path, out))
+def download(transport: Transport, path: str, out: IO[bytes]) -> str:
+    """Store the archive in `out`. Returns the receipt for confirming the results, if this client may do so."""
+    def receive_with_warnings() -> str:
+        try:
+            return receive(transport, f"{path}?warnings=true&confirm=false", out)
+        except Interrupted:
+            explain_interruption(transport, path)
+            raise
 
     return transport.retry(receive_with_warnings)
 
@@ -240,18 +215,11 @@ def list_entries(archive: tarfile.TarFile) -> dict[PurePosixPath, tarfile.TarInf
     return entries
 
 
-def list_losses(archive: tarfile.TarFile, has_report: bool) -> list[dict[str, str]]:
+def list_losses(archive: tarfile.TarFile) -> list[dict[str, str]]:
     """What the results lack, each with `kind`, `path` and `message`."""
     entries = archive.getmembers()
-    if has_report:
-        is_report = entries and entries[-1].uname == REPORT_OWNER and entries[-1].isfile()
-        return list(json.load(content_of(archive, entries[-1]))) if is_report else []
-    versions: dict[str, list[tarfile.TarInfo]] = {}
-    for entry in filter(tarfile.TarInfo.isfile, entries):
-        versions.setdefault(entry.name, []).append(entry)
-    return [{"kind": "replaced", "path": name, "message": f"several versions of {name} were saved; the last is used"}
-            for name, saved in versions.items()
-            if len(saved) > 1 and len({digest(content_of(archive, entry)) for entry in saved}) > 1]
+    is_report = entries and entries[-1].uname == REPORT_OWNER and entries[-1].isfile()
+    return list(json.load(content_of(archive, entries[-1]))) if is_report else []
 
 
 def is_unchanged(archive: tarfile.TarFile, entry: tarfile.TarInfo, path: Path) -> bool:

@@ -1,7 +1,6 @@
 """A submitted job: its state, output and result files."""
 from __future__ import annotations
 
-import functools
 import logging
 import os
 import tarfile
@@ -11,7 +10,7 @@ import warnings
 from contextlib import contextmanager
 from dataclasses import dataclass
 from pathlib import Path, PurePosixPath
-from typing import TYPE_CHECKING, Any, Iterable, Iterator
+from typing import Any, Iterable, Iterator
 from urllib.parse import quote
 
 from . import files, output
@@ -67,7 +66,7 @@ class Job:
         while True:
             poll_s = max(0.0, min(POLL_S, deadline - time.monotonic()))
             status = self._poll(poll_s)
-            replicating = status.get("replicating", False)  # an older scheduler does not say
+            replicating = status["replicating"]
             is_late = time.monotonic() >= deadline
             if status["ended"] and (is_late or not replicating):
                 if check and not status["succeeded"]:
@@ -104,10 +103,10 @@ class Job:
     @contextmanager
     def _results(self) -> Iterator[tuple[tarfile.TarFile, list[dict[str, str]], str]]:
         with tempfile.SpooledTemporaryFile(files.PART_SIZE) as content:
-            has_report, receipt = files.download(self._transport, f"{self._path}/files", content)
+            receipt = files.download(self._transport, f"{self._path}/files", content)
             try:
                 with files.ResultsReader(fileobj=content) as archive:
-                    yield archive, files.list_losses(archive, has_report), receipt
+                    yield archive, files.list_losses(archive), receipt
             except tarfile.TarError as error:
                 raise WitanError(f"the results of job {self.id} are damaged: {error}") from None
 
@@ -191,21 +190,6 @@ class Job:
         self._transport.call("DELETE", f"{self._path}/files")
 
 
-class CommandFailure(str):
-    """Marks the reason of a command that failed by itself, for which version 0.4 gave None."""
-
-    def __reduce__(self) -> tuple[type[str], tuple[str]]:
-        return str, (str(self),)  # an earlier package can then load it
-
-
-@functools.lru_cache(maxsize=None)
-def warn_of_command_failure() -> None:
-    """A log message, because a program may turn warnings into errors."""
-    logging.getLogger(__package__).warning(
-        "Result.reason is set although the command failed by itself; for None in that case, as in version 0.4, read "
-        'result.job.wait()["reason"]')
-
-
 @dataclass(frozen=True)
 class Result:
     """The outcome of Client.run(). `exit_code` is None if the command did not run; `reason` says how it failed."""
@@ -215,15 +199,3 @@ class Result:
     reason: str | None
     stdout: bytes
     stderr: bytes
-
-    def __repr__(self) -> str:
-        """Printing a result is no use of its reason, and so gives no warning."""
-        return f"Result({', '.join(f'{name}={value!r}' for name, value in vars(self).items())})"
-
-    if not TYPE_CHECKING:  # or a type checker would accept any attribute
-        def __getattribute__(self, name: str) -> Any:
-            value = super().__getattribute__(name)
-            if type(value) is CommandFailure:
-                warn_of_command_failure()
-                return str(value)
-            return value

@@ -41,15 +41,7 @@ def read(transport: Transport, job_path: str, job_id: str, stream: str | None, t
     with suppress(ApiError, Interrupted):
         path = with_query(f"{job_path}/output", {"stream": stream, "tail_bytes": tail_bytes, "whole": True})
         return bytes(transport.try_call("GET", path, timeout_s=RAW_TIMEOUT_S))
-    try:
-        return collect(job_id, events(transport, job_path, stream=stream, tail_bytes=tail_bytes, follow=False))
-    except ApiError as error:
-        if error.status != 400:
-            raise
-    # The stream of an older scheduler has no `follow`, and always continues until the job ends.
-    if transport.get(f"{job_path}/wait", timeout_ms=0)["ended"]:
-        return collect(job_id, events(transport, job_path, stream=stream, tail_bytes=tail_bytes))
-    return bytes(transport.get(f"{job_path}/output", stream=stream, tail_bytes=tail_bytes))
+    return collect(job_id, events(transport, job_path, stream=stream, tail_bytes=tail_bytes, follow=False))
 
 
 def follow(transport: Transport, job_path: str, job_id: str) -> Iterator[tuple[str, bytes]]:
