@@ -96,7 +96,7 @@ fi
 /usr/lib/sysusers.d/witan.conf
 /usr/share/bash-completion/completions/witan
 %dir /usr/share/doc/witan
-/usr/share/doc/witan/NEWS
+/usr/share/doc/witan/changelog
 /usr/share/doc/witan/design
 /usr/share/doc/witan/examples
 /usr/share/doc/witan/guide
