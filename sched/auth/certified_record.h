@@ -3,7 +3,7 @@
  *     certified/ID   [certified_us, labels]
  *
  * The id is derived from the key in the node's certificate, and only the director writes the record.
- * So it binds as firmly as a field of the certificate, which older nodes would reject. It outlives
+ * So it binds as firmly as a field of the certificate. It outlives
  * the worker's registration, and no renewal or rotation touches it. */
 #pragma once
 

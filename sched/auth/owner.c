@@ -9,7 +9,6 @@
 #include "sched/auth/account_records.h"
 #include "sched/auth/records.h"
 #include "sched/job/job.h"
-#include "sched/state/schema_version.h"
 
 struct owner owner_of(const struct kv *map, uint32_t uid, const char *login, const char *account)
 {
@@ -171,7 +170,7 @@ struct principal request_caller(const struct kv *map, const struct rpc_request *
 
 	/* Root is known by its uid alone, so no other uid may have that name. */
 	if (request->uid != 0 && account_name_is_valid(request->account) &&
-	    strcmp(request->account, "root") != 0 && schema_version_read(map) >= SCHEMA_ACCOUNTS) {
+	    strcmp(request->account, "root") != 0) {
 		memcpy(caller.account, request->account, sizeof(caller.account));
 		caller.uid = account_uid(map, request->account, request->uid);
 	}

@@ -20,13 +20,12 @@
 enum checkpoint_outcome {
 	CHECKPOINT_STORED,
 	CHECKPOINT_NOT_SAVED,
-	CHECKPOINT_NO_QUOTA,
+	CHECKPOINT_NO_QUOTA, /* only in older records, for either limit below */
 	CHECKPOINT_DISK_FAILED,
-	CHECKPOINT_DAMAGED, /* from SCHEMA_CHECKSUMS */
-	/* From SCHEMA_RETENTION, these replace CHECKPOINT_NO_QUOTA. */
+	CHECKPOINT_DAMAGED,
 	CHECKPOINT_OVER_OWNER_LIMIT,
 	CHECKPOINT_OVER_FILES_MAX,
-	/* From SCHEMA_RETENTION, for an enum save_failure. No file is left that the job could wait for. */
+	/* For an enum save_failure. No file is left that the job could wait for. */
 	CHECKPOINT_SAVE_KILLED,
 	CHECKPOINT_SAVE_NO_ROOM,
 	CHECKPOINT_SAVE_IO_ERROR,
@@ -39,7 +38,7 @@ struct job_checkpoint {
 	uint32_t checked_attempt;        /* the latest whose file the director has looked for */
 	enum checkpoint_outcome outcome; /* of `checked_attempt` */
 	/* The latest attempt that saved result files, which include those before its checkpoint. 0 if
-	 * no worker has said so: those before 0.5.0 do not. */
+	 * no worker has said so, as in older records. */
 	uint32_t results_attempt;
 	bool has_no_results; /* none were saved, or their owner has released them */
 };

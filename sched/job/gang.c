@@ -103,7 +103,7 @@ void gang_terminate(struct job *job, enum job_state state, struct parallel_buffe
 
 static void describe_failure(struct job *job, const struct job *view)
 {
-	/* Older releases recognize these texts. A client names the task from the step results. */
+	/* For these, a client names the task from the step results. */
 	if (view->end_reason == END_REASON_NONE || view->end_reason == END_REASON_TIMEOUT ||
 	    view->end_reason == END_REASON_OUT_OF_MEMORY)
 		job_copy_reason(job, view);

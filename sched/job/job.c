@@ -188,7 +188,7 @@ bool job_workdir_exists(const struct job *job)
 	return false;
 }
 
-/* A worker before 0.5.0 reports neither figure. After any other end, no bytes mean an empty archive. */
+/* A report from an older spool has neither figure. After any other end, no bytes mean an empty archive. */
 static bool has_saved_nothing(const struct attempt_report *report)
 {
 	return report->results_keep_s > 0 && report->results_bytes == 0 &&

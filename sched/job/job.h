@@ -51,7 +51,7 @@ struct job_results {
 	uint64_t confirmed_us, deleted_us;
 	/* The array's elements that have left the history, and are confirmed or deleted. */
 	uint32_t released_count;
-	struct unpacked_files unpacked; /* from SCHEMA_UNPACKED_FILES */
+	struct unpacked_files unpacked;
 };
 
 struct job {
@@ -118,8 +118,7 @@ struct job {
 	bool was_drained;  /* not stored: job_mark_drained() has just ended its attempt */
 	bool was_given_back; /* not stored: just refused for a fault of the worker, or during a stop */
 	bool failed_trial; /* not stored: the attempt that has just failed tried a paused worker */
-	bool tracks_results; /* not stored: the next step result is to have its level 8 fields */
-	bool stores_reasons; /* not stored: the record is to have the fields of SCHEMA_END_REASONS */
+	bool tracks_results; /* not stored: the next step result is to say what was saved */
 	bool ended_first;    /* not stored: this task's command ended before the job was stopped */
 	uint32_t last_attempt; /* in a step view: the whole job's latest attempt */
 
@@ -128,7 +127,7 @@ struct job {
 	struct array_progress progress; /* arrays only */
 	struct id array_id;             /* parent of an array element, otherwise id_none */
 	uint32_t array_index;
-	/* Of an element; see sched/director/control/arrays/elements.h. They need SCHEMA_ELEMENTS. */
+	/* Of an element; see sched/director/control/arrays/elements.h. */
 	bool awaits_turn; /* it is pending or stopped, and only its array can start it */
 	bool has_own_priority, has_own_timeout; /* that value no longer follows its array's */
 };

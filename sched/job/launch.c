@@ -2,7 +2,6 @@
 #include "sched/job/launch.h"
 
 #include <assert.h>
-#include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -10,8 +9,6 @@
 
 #include "core/base/bytes_ops.h"
 #include "core/base/must.h"
-#include "core/base/signal_name.h"
-#include "sched/proto/exec/session_spec.h"
 
 void launch_add(struct launch_variables *variables, const char *format, ...)
 {
@@ -110,13 +107,6 @@ const char *launch_check_spec(const struct job_spec *spec)
 	    !expand(spec->stderr_path, &example, 0, &path))
 		return "an output file's name may contain only %j (id), %n (number), %i (index) "
 		       "and %%";
-	for (uint32_t i = 0; i < job_spec_step_count(spec); i++) {
-		struct unpack u = unpack_of(job_spec_step(spec, i).command);
-
-		if (unpack_array(&u, 0) + LAUNCH_SHELL_WORDS > JOB_ARGUMENTS_MAX)
-			return "a job with output files or `warn_before` has at most 65,530 "
-			       "arguments";
-	}
 	if (spec->warn_before_ms > 0 && job_spec_warned_step_count(spec) == 0)
 		return "`warn_before` needs a longer timeout, from the job or its owner's limits";
 	return NULL;
@@ -134,36 +124,4 @@ struct supervision launch_supervision(const struct job *job, uint32_t number,
 		supervision.stderr_path = bytes_str(paths[1].s);
 	supervision.warn_after_ms = job_spec_warn_after_ms(spec, job->step);
 	return supervision;
-}
-
-struct bytes launch_through_shell(const struct supervision *supervision, struct bytes command,
-				  struct buffer *scratch)
-{
-	const uint64_t delay_ms = supervision->warn_after_ms;
-	char script[192], timer[112] = "";
-	struct unpack u = unpack_of(command);
-
-	/* The timer is an orphan, so that the command has no child that it does not know of. */
-	if (delay_ms > 0)
-		snprintf(timer, sizeof(timer),
-			 WARNING_TIMER_PREFIX "%" PRIu64
-					      ".%03u && kill -s %s $$) >/dev/null 2>&1 & ); ",
-			 delay_ms / 1000, (unsigned)(delay_ms % 1000),
-			 signal_names[supervision->warn_signal]);
-	snprintf(script, sizeof(script), "%sexec%s%s; shift 2; exec \"$@\"", timer,
-		 supervision->stdout_path.len > 0 ? " >>\"$1\"" : "",
-		 supervision->stderr_path.len > 0 ? " 2>>\"$2\"" : "");
-	const struct bytes arguments[LAUNCH_SHELL_WORDS] = {
-		BYTES("/bin/sh"),         BYTES("-c"),
-		bytes_str(script),        BYTES("witan"),
-		supervision->stdout_path, supervision->stderr_path};
-
-	buffer_clear(scratch);
-	struct pack p = pack_to(scratch);
-	pack_array(&p, LAUNCH_SHELL_WORDS + unpack_array(&u, 1));
-	for (uint32_t i = 0; i < LAUNCH_SHELL_WORDS; i++)
-		pack_text(&p, arguments[i]);
-	pack_raw(&p, u.remaining);
-	must(pack_err(&p) == OK);
-	return buffer_bytes(scratch);
 }

@@ -1,9 +1,7 @@
-/* What the director adds to a job's command and environment when it starts an attempt. */
+/* What the director adds to a job's environment and options when it starts an attempt. */
 #pragma once
 
 #include "sched/job/job.h"
-
-#define LAUNCH_SHELL_WORDS 6u
 
 struct output_path {
 	char s[OUTPUT_PATH_MAX];
@@ -17,15 +15,10 @@ struct launch_variables {
 void launch_add(struct launch_variables *variables, const char *format, ...)
 	__attribute__((format(printf, 2, 3)));
 
-/* Each result borrows from its input, or from `scratch`, which it clears. */
-
-/* The job's environment with `added`, which replace its own, and are freed. */
+/* The job's environment with `added`, which replace its own, and are freed. The result borrows
+ * from the job, or from `scratch`, which it clears. */
 struct bytes launch_environment(const struct job *job, struct launch_variables *added,
 				struct buffer *scratch);
-/* For a worker without EXEC_CAP_SUPERVISION: a shell that opens the output files, starts a timer
- * and executes `command`. It takes LAUNCH_SHELL_WORDS arguments. */
-struct bytes launch_through_shell(const struct supervision *supervision, struct bytes command,
-				  struct buffer *scratch);
 
 /* The result borrows from `paths`. */
 struct supervision launch_supervision(const struct job *job, uint32_t number,

@@ -12,7 +12,7 @@
  * Invariants:
  *  1. The job's state is parallel_aggregate_state of its steps. It has no attempt of its own.
  *  2. If the shared workdir is lost, the job restarts only after every step has certainly ended.
- *  3. A job without `beside` has no parallel_step, so older versions can read its record. */
+ *  3. A job without `beside` has no parallel_step. */
 #pragma once
 
 #include <stdbool.h>

@@ -1,8 +1,7 @@
 /* Why an attempt or a job ended or was refused, if its command's exit status does not say it all.
  *
  * Whoever decides the end sets the reason, and it travels beside a text for people. All decisions
- * use the reason. Releases before 0.6.0 have only the text and compare it, so the texts that
- * released_texts.c recognizes are still sent, and must never change. */
+ * use the reason. The texts that released_texts.c recognizes must not change. */
 #pragma once
 
 #include <stdbool.h>
@@ -26,7 +25,7 @@ enum end_reason {
 	END_REASON_UNSTARTED,         /* it was stopped before its command started */
 	END_REASON_DRAINED_UNSTARTED, /* likewise, by a drain; it is always requeued */
 	/* With code 125: there was no room to unpack the job's files, so the command has not started.
-	 * Directors before 0.5.0 see an ordinary failure. */
+	 */
 	END_REASON_NO_ROOM,
 	END_REASON_PROLOG_FAILED, /* a refusal */
 

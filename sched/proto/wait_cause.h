@@ -18,7 +18,7 @@ enum wait_cause {
 	WAIT_CAUSE_COUNT,
 };
 
-/* Parts of the texts of some causes. Clients before 0.6.0 search for them. */
+/* Parts of the texts of some causes. */
 #define REASON_ARRAY_FULL    "the array runs only "
 #define REASON_ARRAY_FOLLOWS "waits for the corresponding elements of another array"
 #define REASON_ARRAY_STOPPED "its array is stopped: witan job resume "

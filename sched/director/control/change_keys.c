@@ -7,7 +7,6 @@
 #include "core/base/bytes_ops.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/deferred_actions.h"
-#include "sched/director/control/role/schema_upgrade.h"
 
 static void hash_text(crypto_generichash_state *state, const char *text)
 {
@@ -76,7 +75,7 @@ void change_keys_stage(struct director *d, struct pending_batch *batch)
 						    .epoch = d->fence.epoch,
 						    .subject = action->subject};
 
-		if (action->warning && schema_upgrade_reached(d, SCHEMA_RETENTION))
+		if (action->warning)
 			snprintf(record.warning, sizeof(record.warning), "%s", action->warning);
 		stage_put(d, batch, stored_key(key),
 			  ENCODE_RECORD(d, idempotency_record_encode, &record));

@@ -9,7 +9,6 @@
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/accounting.h"
 #include "sched/director/control/jobs/job_events.h"
-#include "sched/director/control/role/schema_upgrade.h"
 #include "sched/director/model/audit.h"
 #include "sched/job/gang.h"
 #include "sched/job/records/codec.h"
@@ -119,26 +118,13 @@ static const struct job *keep_retry_order(const struct director *d, const struct
 	return copy;
 }
 
-/* Not by schema_upgrade_reached(), because no request is refused for lack of these fields. */
-static const struct job *select_stored_fields(const struct director *d, const struct job *job,
-					      struct job *copy)
-{
-	const bool has_reason = job->end_reason != END_REASON_NONE || job->archived_unsuccessful;
-
-	if (!has_reason || job->stores_reasons || schema_upgrade_committed(d) < SCHEMA_END_REASONS)
-		return job;
-	*copy = *job;
-	copy->stores_reasons = true;
-	return copy;
-}
-
 /* `entry` is the job's own. `only_ended` may be NULL. */
 static struct pending_batch *stage_record(struct director *d, struct job_entry *entry,
 					  const struct job *job,
 					  const struct parallel_step *only_ended)
 {
 	struct pending_batch *batch;
-	struct job adjusted, accounted, announced, stored;
+	struct job adjusted, accounted, announced;
 
 	must(d->serving);
 	must(entry->pending_token == 0);
@@ -146,7 +132,6 @@ static struct pending_batch *stage_record(struct director *d, struct job_entry *
 	job = keep_retry_order(d, entry, job, &adjusted);
 	job = accounting_observe(d, entry, job, only_ended, &accounted);
 	job = job_events_observe(d, entry, job, &announced);
-	job = select_stored_fields(d, job, &stored);
 	buffer_clear(&d->scratch.record);
 	must_ok(job_encode(job, &d->scratch.record));
 	batch = pending_batches_with_space(&d->batches, d->scratch.record.len);
@@ -249,7 +234,7 @@ static void stage_audit_record(struct director *d, struct pending_batch *batch,
 			       struct audit_record *record, uint64_t time_us)
 {
 	const uint64_t last = audit_last_position(d->map, d->txn->audit_last_position);
-	const uint64_t position = audit_place(record, time_us, last, schema_upgrade_committed(d));
+	const uint64_t position = audit_place(record, time_us, last);
 
 	d->txn->audit_last_position = MAX(last, position);
 	stage_put(d, batch, audit_key(position), ENCODE_RECORD(d, audit_record_encode, record));

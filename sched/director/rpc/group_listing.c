@@ -6,7 +6,6 @@
 #include "sched/director/control/context.h"
 #include "sched/director/control/reply.h"
 #include "sched/director/control/role/failover.h"
-#include "sched/director/control/role/schema_upgrade.h"
 #include "sched/director/model/worker_group.h"
 #include "sched/director/placement/demand.h"
 #include "sched/director/rpc/handlers.h"
@@ -99,9 +98,6 @@ static struct listing_cell group_cell(struct buffer *scratch, const void *data, 
 	case GROUP_WAITING_GPUS:
 		return cell_number(group->demand[column - GROUP_WAITING_SLOTS]);
 	case GROUP_PACKS_GPUS:
-		if (!schema_upgrade_reached(row->d,
-					    SCHEMA_PLANNING)) /* it could not be written back */
-			return cell_nil();
 		return cell_bool(!group->has_record || group->record.policy == POLICY_PACK_GPUS);
 	}
 	return cell_nil();

@@ -9,7 +9,6 @@
 #include "sched/director/control/context.h"
 #include "sched/director/control/reply.h"
 #include "sched/director/control/role/failover.h"
-#include "sched/director/control/role/schema_upgrade.h"
 #include "sched/director/control/txn.h"
 #include "sched/director/control/workers/group_records.h"
 #include "sched/director/rpc/handlers.h"
@@ -65,11 +64,6 @@ static const char *merge_update(const struct group_record *current, uint32_t fie
 	return NULL;
 }
 
-static enum group_policy default_policy(const struct director *d)
-{
-	return schema_upgrade_reached(d, SCHEMA_PLANNING) ? POLICY_PACK_GPUS : POLICY_ROUND_ROBIN;
-}
-
 void rpc_handle_group_set(struct director *d, const struct rpc_request *request,
 			  const struct reply_target *reply)
 {
@@ -89,7 +83,7 @@ void rpc_handle_group_set(struct director *d, const struct rpc_request *request,
 
 	if ((args.fields & GROUP_FIELD_DEFAULT_POLICY) ||
 	    (!exists && !(args.fields & GROUP_FIELD_POLICY)))
-		record.policy = default_policy(d);
+		record.policy = POLICY_PACK_GPUS;
 	if (args.fields != GROUP_FIELDS_ALL) {
 		error = exists ? merge_update(&current->record, args.fields, &record) : NULL;
 		buffer_clear(&d->scratch.record);
@@ -106,9 +100,6 @@ void rpc_handle_group_set(struct director *d, const struct rpc_request *request,
 		error = certified_labels_check_available(d, &code);
 	if (error)
 		reply_refuse(d, reply, code, error);
-	else if (record.policy == POLICY_PACK_GPUS && !schema_upgrade_reached(d, SCHEMA_PLANNING))
-		reply_refuse(d, reply, EXIT_NO_DIRECTOR,
-			     "pack-gpus is available once the cluster's upgrade is complete");
 	else
 		stage_change(d, args.name, args.record, reply);
 }

@@ -11,7 +11,6 @@
 #include "sched/director/control/context.h"
 #include "sched/director/control/reply.h"
 #include "sched/director/control/role/failover.h"
-#include "sched/director/control/role/schema_upgrade.h"
 #include "sched/director/control/txn.h"
 #include "sched/director/rpc/handlers.h"
 
@@ -76,12 +75,6 @@ static void create_invite(struct director *d, const struct invite_request *args,
 
 	if (args->login_users.len > 0 && !login_nodes_check(d, args->login_users, reply))
 		return;
-	if (args->login_users.len > 0 && !schema_upgrade_reached(d, SCHEMA_ACCOUNTS)) {
-		reply_refuse(d, reply, EXIT_NO_DIRECTOR,
-			     "some nodes run a version without login nodes; upgrade them, then try "
-			     "again" HELD_LEVEL_HINT);
-		return;
-	}
 	if (args->login_users.len > 0 && (invite.roles & ROLE_SCHEDULER))
 		refusal = "a scheduler already acts for all its users; login users are for a "
 			  "worker or member";

@@ -18,17 +18,12 @@
 #include "sched/director/control/queue/wait_reason.h"
 #include "sched/director/control/reply.h"
 #include "sched/director/control/results/checkpoint_retry.h"
-#include "sched/director/control/role/schema_upgrade.h"
 #include "sched/director/control/workers/announce.h"
 #include "sched/director/control/workers/leases.h"
 #include "sched/director/control/workers/worker_command.h"
 #include "sched/director/rpc/job_change.h"
 #include "sched/director/rpc/job_set.h"
 #include "sched/job/gang.h"
-
-#define ERROR_ACTION_NEEDS_UPGRADE                                                                 \
-	"some nodes run a version that does not support this action; upgrade them, then try "      \
-	"again" HELD_LEVEL_HINT
 
 static void commit_with_warning(struct director *d, const struct job_entry *entry,
 				const struct job *job, const char *action, const char *warning,
@@ -210,9 +205,7 @@ static const char *check_action(const struct director *d, const struct job_entry
 	if (reason)
 		return reason;
 	if (action == JOB_ACTION_RETRY && is_cancelled_element(job))
-		return schema_upgrade_reached(d, SCHEMA_ELEMENTS)
-			       ? job_change_check_element(d, entry, action)
-			       : ERROR_ACTION_NEEDS_UPGRADE;
+		return job_change_check_element(d, entry, action);
 	if (action == JOB_ACTION_RESUME && entry->state == JOB_PENDING &&
 	    job_index_in_stopped_array(&d->jobs, entry))
 		return "its array is stopped; resume the whole array";
@@ -267,8 +260,7 @@ static void retry_element(struct director *d, struct job_view *view)
 		steps_retry_job(d, job);
 		elements_inherit_limits(job, &array);
 		/* Parallel steps have states of their own, so they cannot await a turn. */
-		job->awaits_turn = job->parallel_steps.len == 0 && job->attempt > 0 &&
-				   schema_upgrade_reached(d, SCHEMA_ELEMENTS);
+		job->awaits_turn = job->parallel_steps.len == 0 && job->attempt > 0;
 		job->state = job->awaits_turn ? JOB_PENDING : job->state;
 		return;
 	}
@@ -332,8 +324,7 @@ static const char *apply_action(struct director *d, struct job_view *view,
 	switch (args->action) {
 	case JOB_ACTION_STOP:
 		/* It must not keep its share of --max-parallel. */
-		if (job_is_element(job) && job->state == JOB_QUEUED &&
-		    schema_upgrade_reached(d, SCHEMA_ELEMENTS))
+		if (job_is_element(job) && job->state == JOB_QUEUED)
 			job->awaits_turn = true;
 		job_stop(job);
 		break;
@@ -470,8 +461,7 @@ static bool is_possible(const struct director *d, const struct job_entry *entry,
 	char text[REASON_TEXT_MAX];
 
 	if (action != JOB_ACTION_CANCEL)
-		return schema_upgrade_reached(d, SCHEMA_STEPS) &&
-		       !check_action(d, entry, job, action, text);
+		return !check_action(d, entry, job, action, text);
 	if (job->state == JOB_CANCELLING)
 		return job_entry_is_unknown(entry); /* see may_abandon() */
 	return !job->progress.cancelled && !job_action_check(action, job->state);
@@ -489,8 +479,7 @@ struct listing_cell job_actions_cell(struct buffer *scratch, const struct direct
 	for (enum job_action action = 0; action < JOB_ACTION_COUNT; action++)
 		if (action != JOB_ACTION_SKIP && is_possible(d, entry, job, action))
 			cell_list_add_text(scratch, &list, bytes_str(job_action_name(action)));
-	if (schema_upgrade_reached(d, SCHEMA_BATCH_OPTIONS) && !job->requeue &&
-	    !check_requeue(d, entry, job, text))
+	if (!job->requeue && !check_requeue(d, entry, job, text))
 		cell_list_add_text(scratch, &list, BYTES("requeue"));
 	return list;
 }
@@ -511,18 +500,13 @@ static bool is_cancel(const struct job_action_request *args)
 
 /* Returns true if it has refused to give the element a record. */
 static bool refuse_new_record(struct director *d, const struct job_view *view,
-			      const struct job_action_request *args,
 			      const struct reply_target *reply)
 {
-	if (!schema_upgrade_reached(d, is_cancel(args) ? SCHEMA_PLANNING : SCHEMA_ELEMENTS))
-		reply_refuse(d, reply, EXIT_NO_DIRECTOR, ERROR_ACTION_NEEDS_UPGRADE);
-	else if (!arrays_has_room_for_record(d, job_index_parent_array(&d->jobs, view->entry)))
-		reply_refuse(
-			d, reply, EXIT_ERROR,
-			"too many elements are changed or cancelled in advance; change, stop or "
-			"cancel the whole array");
-	else
+	if (arrays_has_room_for_record(d, job_index_parent_array(&d->jobs, view->entry)))
 		return false;
+	reply_refuse(d, reply, EXIT_ERROR,
+		     "too many elements are changed or cancelled in advance; change, stop or "
+		     "cancel the whole array");
 	return true;
 }
 
@@ -531,7 +515,7 @@ static void follow_array(struct director *d, struct job_view *view)
 {
 	struct job *job = &view->job, array;
 
-	if (!elements_awaits_array(d, view->entry) || !schema_upgrade_reached(d, SCHEMA_ELEMENTS))
+	if (!elements_awaits_array(d, view->entry))
 		return;
 	must_ok(txn_read_job(d, job_index_parent_array(&d->jobs, view->entry)->entry, &array));
 	if (view->entry->ended || job->attempt == 0)
@@ -545,7 +529,7 @@ static void run_request(struct director *d, struct job_view *view,
 {
 	if (!authorize_own_job(d, &view->job, reply))
 		return;
-	if (job_view_is_derived(view) && refuse_new_record(d, view, args, reply))
+	if (job_view_is_derived(view) && refuse_new_record(d, view, reply))
 		return;
 	if (!is_cancel(args) && refuse_while_awaited(d, view->entry, reply))
 		return;

@@ -271,17 +271,15 @@ bool job_listing_fill_page(struct director *d, struct listing_page *page,
 	struct array_state *elements = array ? job_index_as_array(&d->jobs, array) : NULL;
 
 	page->listing.history_start_us = retention_history_start_us(d);
-	/* An older director may have begun the listing. */
 	struct scan scan = {.d = d,
 			    .page = page,
 			    .array = array,
 			    .states = query->states ? query->states : default_states(args, query),
 			    .for_action = args->for_action,
-			    .has_all_elements = elements && args->all_elements &&
-						cursor.len != sizeof(struct job_key)};
+			    .has_all_elements = elements && args->all_elements};
 	uint32_t first;
 
-	if (cursor.len == sizeof(scan.key.job)) {
+	if (cursor.len == sizeof(scan.key.job) && !scan.has_all_elements) {
 		memcpy(&scan.key.job, cursor.data, cursor.len);
 	} else if (cursor.len == sizeof(scan.key) && scan.has_all_elements) {
 		memcpy(&scan.key, cursor.data, cursor.len);

@@ -13,7 +13,7 @@ struct director;
 bool job_listing_fill_page(struct director *d, struct listing_page *page,
 			   const struct job_list_request *args, const struct job_entry *array);
 
-/* The response to a request without a query, from `witan top` or an older client: active jobs, then
+/* The response to a request without a query, as from `witan top`: active jobs, then
  * ended ones if requested, newest first. If they exceed JOB_LISTING_ROWS_MAX, running jobs come
  * first and a quarter of the rows is reserved for ended jobs. */
 void job_listing_fill_overview(struct director *d, struct listing_builder *listing,

@@ -17,7 +17,6 @@
 #include "sched/director/control/results/result_retention.h"
 #include "sched/director/control/results/result_rule.h"
 #include "sched/director/control/role/failover.h"
-#include "sched/director/control/role/schema_upgrade.h"
 #include "sched/director/model/attempt_state.h"
 #include "sched/director/placement/forecast.h"
 #include "sched/director/rpc/job_actions.h"
@@ -262,10 +261,8 @@ static uint64_t start_time_us(const struct director *d, const struct job_entry *
 	const struct array_state *array = job_index_as_array(&d->jobs, entry);
 	uint64_t first_us = 0;
 
-	if (array) /* without that level, the time would change as elements leave the history */
-		return schema_upgrade_reached(d, SCHEMA_ELEMENTS) && array_state_has_started(array)
-			       ? array->started_us
-			       : 0;
+	if (array)
+		return array_state_has_started(array) ? array->started_us : 0;
 	if (job_state_is_ended(job->state))
 		return job_started_us(job);
 	if (!entry->next_step || job->parallel_steps.len == 0)

@@ -12,42 +12,22 @@
 #include "sched/director/control/limits/limit_checks.h"
 #include "sched/director/control/queue/wait_reason.h"
 #include "sched/director/control/reply.h"
-#include "sched/director/control/role/schema_upgrade.h"
 #include "sched/director/control/workers/windows.h"
 #include "sched/director/rpc/job_change.h"
 #include "sched/job/launch.h"
 #include "sched/job/records/codec.h"
-#include "sched/proto/exec/slurm_job.h"
-
-static bool has_slurm_signal(const struct job_spec *spec)
-{
-	return slurm_invocation_parse(job_spec_step(spec, 0).command).has_signal;
-}
-
-/* A worker that cannot confirm a timeout neither moves a warning nor says that it is too late. */
-static const char *check_older_worker(const struct director *d, const struct job_entry *step,
-				      const struct job_spec *spec)
-{
-	if (!(step->worker->capabilities & EXEC_CAP_SET_TIMEOUT))
-		return "the job runs under an older agent or keeper, which cannot change its "
-		       "timeout";
-	if (spec->warn_before_ms > 0 || has_slurm_signal(spec))
-		return "the job runs under an older agent or keeper, which cannot move its warning";
-	if (job_entry_has_timed_out(step, spec, d->wall_us))
-		return "the job has reached its timeout, and is being stopped";
-	return NULL;
-}
 
 /* Why the running attempt of `step` cannot take the new timeout, or NULL. */
-static const char *check_attempt_timeout(const struct director *d, const struct job_entry *step,
-					 const struct job_spec *old, const struct job_spec *changed)
+static const char *check_attempt_timeout(const struct job_entry *step, const struct job_spec *old,
+					 const struct job_spec *changed)
 {
 	const bool has_warning = job_spec_warn_after_ms(old, step->step) > 0;
 
 	if (changed->timeout_ms == old->timeout_ms)
 		return NULL;
-	if (!(step->worker->capabilities & EXEC_CAP_CONFIRM_TIMEOUT))
-		return check_older_worker(d, step, old);
+	/* UPGRADE_FROM(0.6.0): delete this test; its workers may have such a keeper. */
+	if (worker_entry_has_outdated_keeper(step->worker))
+		return "the job runs under an outdated keeper, which cannot change its timeout";
 	if (!has_warning && job_spec_warn_after_ms(changed, step->step) > 0)
 		return "the running step would need a warning, but its timeout has been too short "
 		       "for --warn-before";
@@ -66,7 +46,7 @@ static const char *check_timeout(const struct director *d, const struct job_entr
 			continue;
 		if (wait_reason_unreachable(d, entry, text))
 			return text;
-		const char *reason = check_attempt_timeout(d, step, spec, changed);
+		const char *reason = check_attempt_timeout(step, spec, changed);
 
 		if (reason)
 			return reason;
@@ -178,7 +158,7 @@ static struct pending_batch *stage_set(struct director *d, const struct job_entr
 	struct job changed = changed_job(job, args);
 	char text[REASON_TEXT_MAX];
 
-	if (job_is_element(job) && schema_upgrade_reached(d, SCHEMA_ELEMENTS))
+	if (job_is_element(job))
 		mark_own_settings(d, args, &changed);
 	struct pending_batch *batch = job_change_stage(d, entry, &changed);
 

@@ -42,7 +42,7 @@ static bool owns_plain_key(const struct director *d, const struct submit_origin 
 
 	if (read_key(d, key, &record) && record.digest == origin->digest)
 		return true;
-	/* 0.3.0 stored the scoped key too, if the request differed from that of the plain one. */
+	/* Older records have the scoped key too, if the request differed from that of the plain one. */
 	if (read_key(d, scoped_key, &record))
 		return false;
 	if (!read_job_of_key(d, key, &job))

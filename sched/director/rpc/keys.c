@@ -8,7 +8,6 @@
 #include "sched/director/control/context.h"
 #include "sched/director/control/reply.h"
 #include "sched/director/control/role/failover.h"
-#include "sched/director/control/role/schema_upgrade.h"
 #include "sched/director/control/role/standbys.h"
 #include "sched/director/control/txn.h"
 #include "sched/director/control/workers/announce.h"
@@ -203,8 +202,6 @@ static void revoke_node(struct change *c)
 /* Why the node prevents a conversion, or NULL. */
 static const char *conversion_obstacle(const struct change *c, const struct worker_entry *node)
 {
-	if (worker_entry_is_attached(node) && node->schema_version < SCHEMA_SECURE)
-		return "runs an older release; upgrade it first";
 	if (is_scheduler(c->d, node) && c->bundle.scheduler_count == CONVERTED_SCHEDULERS_MAX)
 		return "exceeds the number of schedulers that can be converted; remove it first";
 	if (c->args.force || c->bundle.mode == TRUST_CONVERTING || worker_entry_is_attached(node) ||
@@ -261,16 +258,11 @@ static void convert(struct change *c)
 	commit_rotation(c, "secure");
 }
 
-/* Why the cluster's mode or release rules out the change, or NULL. */
+/* Why the cluster's mode rules out the change, or NULL. */
 static const char *unavailable_reason(const struct change *c)
 {
-	if (c->bundle.mode == TRUST_SECURE)
+	if (c->bundle.mode == TRUST_SECURE || c->args.action == KEYS_CONVERT)
 		return NULL;
-	if (c->args.action == KEYS_CONVERT)
-		return schema_upgrade_reached(c->d, SCHEMA_SECURE)
-			       ? NULL
-			       : "secure mode needs this release on every node; see `witan members "
-				 "-o wide`";
 	if (c->bundle.mode == TRUST_CONVERTING)
 		return "the cluster is still being converted; run `witan secure` to follow that";
 	if (c->args.action == KEYS_REVOKE)

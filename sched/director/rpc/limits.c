@@ -7,7 +7,6 @@
 #include "sched/director/control/context.h"
 #include "sched/director/control/limits/limit_records.h"
 #include "sched/director/control/role/failover.h"
-#include "sched/director/control/role/schema_upgrade.h"
 #include "sched/director/control/txn.h"
 #include "sched/director/rpc/handlers.h"
 #include "sched/director/rpc/paging.h"
@@ -48,9 +47,7 @@ static const char *build_limits(const struct director *d, const struct limit_set
 			       "`witan "
 			       "limit set default`";
 	const char *error = owner_limits_apply_change(out, &args->change);
-	if (out->values[LIMIT_DEFAULT_MEMORY] != LIMIT_UNSET &&
-	    !schema_upgrade_reached(d, SCHEMA_DEFAULT_MEMORY))
-		return "a default for memory needs version 0.6.0 on every node; see `witan status`";
+
 	if (!error && limit_is_number(out->values[LIMIT_DEFAULT_TIMEOUT]) &&
 	    out->values[LIMIT_DEFAULT_TIMEOUT] > out->values[LIMIT_MAX_TIMEOUT])
 		return "the default timeout would be longer than the longest timeout";

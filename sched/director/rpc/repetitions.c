@@ -6,7 +6,6 @@
 #include "sched/director/control/context.h"
 #include "sched/director/control/reply.h"
 #include "sched/director/control/role/failover.h"
-#include "sched/director/control/role/schema_upgrade.h"
 #include "sched/director/model/role_codec.h"
 #include "sched/director/rpc/workers.h"
 
@@ -54,12 +53,8 @@ bool repetitions_answer(struct director *d, const struct rpc_request *request,
 	const struct change_key key = change_keys_derive(request, &reply->caller);
 	struct idempotency_record first;
 
-	/* See rpc_response_refuses_key(). */
-	if (!rpc_method_info(request->method)->keyed ||
-	    !schema_upgrade_reached(d, SCHEMA_CHANGE_KEYS)) {
-		reply_error(reply, EXIT_USAGE,
-			    "this request cannot have an idempotency key until every node is "
-			    "upgraded",
+	if (!rpc_method_info(request->method)->keyed) {
+		reply_error(reply, EXIT_USAGE, "this request cannot have an idempotency key",
 			    d->outbox);
 	} else if (change_keys_is_pending(d, &key)) {
 		reply_refuse(d, reply, EXIT_NO_DIRECTOR,

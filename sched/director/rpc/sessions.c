@@ -18,12 +18,6 @@ static bool check_worker(struct director *d, const struct job_entry *entry,
 			     job_entry_is_preassigned(entry)
 				     ? "the job is waiting for a slot"
 				     : "the job's worker is not connected to the director");
-	else if (!(entry->worker->capabilities & EXEC_CAP_SESSIONS))
-		reply_conflict(
-			d, reply,
-			"this job cannot be entered, because a release without sessions started "
-			"it; later jobs can, once the worker is upgraded and has been idle or "
-			"drained");
 	else if (!txn_has_capacity(d) || !outbox_has_space(d->outbox))
 		reply_refuse(d, reply, EXIT_NO_DIRECTOR, "the director is busy; try again");
 	else

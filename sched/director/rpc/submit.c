@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 
+#include "core/proto/release.h"
 #include "sched/api/jobs.h"
 #include "sched/director/control/access/authorize.h"
 #include "sched/director/control/arrays/line_records.h"
@@ -17,6 +18,7 @@
 #include "sched/director/rpc/submit_inputs.h"
 #include "sched/job/spec/dependency.h"
 #include "sched/job/spec/idempotency.h"
+#include "sched/old_data/slurm_dependencies.h"
 
 /* Replace the job references in `spec` with full ids, stored in `encoded`. Returns false after
  * refusing the request. */
@@ -35,7 +37,7 @@ static bool resolve_dependencies(struct director *d, struct job_spec *spec, stru
 				d, owner_of_caller(d->map, &reply->caller), spec->name, UINT32_MAX);
 			if (!view.entry)
 				continue;
-		} else if (!job_lookup_prerequisite(d, dependency.job, &view, reply)) {
+		} else if (!job_lookup_view(d, dependency.job, &view, reply)) {
 			dependency_list_fini(&list);
 			return false;
 		}
@@ -152,6 +154,11 @@ void rpc_handle_submit(struct director *d, const struct rpc_request *request,
 	if (submit_request_decode(request->arguments, &submit) != OK) {
 		reply_refuse(d, reply, EXIT_USAGE,
 			     "cannot decode the job: it is malformed or larger than 768 KiB");
+		return;
+	}
+	/* It would get other rules for dependencies than it expects. */
+	if (old_slurm_client_submitted(submit.spec.exec_options.secrets)) {
+		reply_refuse(d, reply, EXIT_USAGE, ERROR_OLD_CLIENT);
 		return;
 	}
 	submit.spec.calendar[0] = '\0'; /* watchers rely on it to name the runs of an entry */

@@ -63,7 +63,7 @@ bool submit_inputs_resolve(struct director *d, struct job_spec *spec, struct buf
 	for (struct job_input input; !error[0] && job_inputs_next(&rest, &input);) {
 		AUTO_JOB_VIEW view = {0};
 
-		if (!job_lookup_prerequisite(d, input.job, &view, reply) ||
+		if (!job_lookup_view(d, input.job, &view, reply) ||
 		    !authorize_own_job(d, &view.job, reply))
 			return false;
 		const struct job job = view.job;

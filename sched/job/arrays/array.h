@@ -36,14 +36,13 @@ struct array_progress {
 	uint64_t retried_us;        /* elements that failed before this time run again */
 	bool cancelled;             /* start no more elements and cancel the active ones */
 
-	/* These need SCHEMA_ELEMENTS. */
 	uint32_t cancelled_count; /* how many of `failed` were cancelled */
 	uint64_t started_us;      /* of the first element; stored before its record is deleted */
 	bool follows;             /* its remaining dependencies hold back single elements */
 	bool rest_cancelled;      /* the elements without a record can never meet those */
 
-	/* `witan run` is printing its output, so the history treats it as if it had `keep`. This needs
-	 * SCHEMA_RETENTION. It is no lease, because a client that waits for a pager cannot renew one. */
+	/* `witan run` is printing its output, so the history treats it as if it had `keep`.
+	 * It is no lease, because a client that waits for a pager cannot renew one. */
 	bool has_reader;
 	bool is_ungathered; /* see sched/director/control/arrays/ungathered.h */
 };

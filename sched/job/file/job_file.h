@@ -53,7 +53,7 @@ struct job_file_options {
 	bool validate_only;    /* use placeholders for unset required parameters */
 	bool stores_uploads;   /* the caller will add `upload_id` before it stores the text */
 	/* The caller can read local files, such as secrets. Otherwise the cluster stores this file,
-	 * so it has the limits of older versions (job_attribute.stored_max). */
+	 * so it has lower limits (job_attribute.stored_max). */
 	bool allow_secrets;
 };
 

@@ -156,7 +156,8 @@ static enum err add_constraint(struct job_file_parser *parser, struct bytes labe
 /* Append a list such as `a=b, c=d` to the constraints of the job or the step. */
 static enum err parse_constraints(struct job_file_parser *parser, const char *value)
 {
-	/* Older directors refuse `a=` when they parse a stored file. */
+	/* UPGRADE_FROM(0.6.0): its director refuses `a=` in a stored file. Accept that from the next
+	 * level on. */
 	const size_t min_len = parser->options->allow_secrets ? 2 : 3;
 	struct bytes left = bytes_str(value), item;
 	enum err err = OK;

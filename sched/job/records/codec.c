@@ -4,14 +4,12 @@
  * only if it or a later one is in use, which keeps the records of simple jobs small. */
 #include "sched/job/records/codec.h"
 
-#include <stdio.h>
-
 #include "core/base/must.h"
 #include "sched/job/parallel_steps.h"
 #include "sched/job/records/attempt_history.h"
 #include "sched/job/records/state_key.h"
+#include "sched/old_data/job_reasons.h"
 #include "sched/proto/protocol_fields.h"
-#include "sched/proto/released_texts.h"
 
 enum { RECORD_VERSION = 1 };
 
@@ -59,35 +57,14 @@ static bool has_checkpoint(const void *record)
 	return ((const struct job *)record)->checkpoint.checked_attempt > 0;
 }
 
-/* Not if the text says the same to released_job_reason(), and that decides nothing. */
+/* Not if the text says the same to old_job_reason_from_text(), and that decides nothing. */
 static bool has_reasons(const void *record)
 {
 	const struct job *job = record;
 
-	return job->stores_reasons &&
-	       (job->archived_unsuccessful || job->end_reason > END_REASON_OTHER ||
-		job->end_reason != released_job_reason(END_REASON_NONE, job->reason));
-}
-
-/* For a record from below SCHEMA_END_REASONS. A job that fails without an attempt has an exit code. */
-static enum job_state infer_archived_state(const struct job *job)
-{
-	if (released_text_names_cancel(job->reason) ||
-	    end_reason_is_unmet_dependency(job->end_reason) ||
-	    (job->attempt == 0 && job->exit_code == 0))
-		return JOB_CANCELLED;
-	return released_text_names_abort(job->reason) ? JOB_ABORTED : JOB_FAILED;
-}
-
-static void complete_reasons(struct job *job)
-{
-	job->stores_reasons = job->end_reason != END_REASON_NONE || job->archived_state != JOB_NONE;
-	job->end_reason = released_job_reason(job->end_reason, job->reason);
-	if (!job->archived_unsuccessful)
-		job->archived_state = JOB_NONE;
-	else if (job->archived_state != JOB_CANCELLED && job->archived_state != JOB_ABORTED &&
-		 job->archived_state != JOB_FAILED)
-		job->archived_state = infer_archived_state(job);
+	return job->archived_unsuccessful || job->end_reason > END_REASON_OTHER ||
+	       (job->end_reason == END_REASON_OTHER &&
+		old_job_reason_from_text(job->reason) != END_REASON_OTHER);
 }
 
 static void pack_spec(struct pack *p, const struct job *job)
@@ -104,7 +81,7 @@ static enum err check_job(struct job *job)
 {
 	const bool is_assigned = job_state_is_assigned(job->state);
 
-	complete_reasons(job);
+	old_job_reasons_complete(job);
 	if (job->losses.count == 0)
 		job->losses = (struct job_losses){0};
 	if (!has_checkpoint(job))
@@ -282,23 +259,10 @@ enum err job_decode_trusted(struct bytes record, struct job *out)
 	return decode_job(record, true, out);
 }
 
-/* Below SCHEMA_END_REASONS, only the text can keep the state in which an archived job ended. */
-static enum err encode_state_in_text(const struct job *job, struct buffer *out)
-{
-	struct job copy = *job;
-
-	snprintf(copy.reason, sizeof(copy.reason), "%s%s%.100s",
-		 job_state_name(job->archived_state), job->reason[0] ? ": " : "", job->reason);
-	return codec_encode(job_table(), &copy, out);
-}
-
 enum err job_encode(const struct job *job, struct buffer *out)
 {
 	must(job->state != JOB_NONE);
 	must(!job->is_step_view);
-	if (!job->stores_reasons && job->archived_state != JOB_NONE &&
-	    job->archived_state != infer_archived_state(job))
-		return encode_state_in_text(job, out);
 	return codec_encode(job_table(), job, out);
 }
 

@@ -12,14 +12,13 @@
 #define JOB_NUMBER_VARIABLE "WITAN_NUMBER="
 #define JOB_NUMBER_DIGITS   8u /* the hex digits of an id that encode its number */
 
-/* The record under the key `numbers`, from SCHEMA_NUMBERS. */
+/* The record under the key `numbers`. */
 struct job_numbering {
 	uint32_t salt;
 	uint32_t next;
 	uint64_t generation; /* of the store, when it was written */
-	/* The jobs with lower numbers were submitted below SCHEMA_ELEMENTS. Directors before 0.6.0 drop
-	 * it, which makes it 0. */
-	uint32_t legacy_end;
+	/* Jobs with lower numbers may keep the rules in sched/old_data/slurm_dependencies.h. */
+	uint32_t old_rules_end;
 };
 
 MUST_USE enum err job_numbering_encode(const struct job_numbering *numbering, struct buffer *out);

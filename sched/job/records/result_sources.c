@@ -135,7 +135,7 @@ static uint32_t list_steps(const struct job *job, uint32_t count, struct result_
 /* A job that ends while it waits to run again has no worker, but keeps what its last attempt saved. */
 static struct id worker_of_last_attempt(const struct job *job)
 {
-	/* A worker before 0.5.0 does not report the results that it saves with a checkpoint. */
+	/* Older records do not say whether results were saved with a checkpoint. */
 	const bool may_have_saved = job->results.keep_s == 0 &&
 				    job->checkpoint.attempt == job->attempt &&
 				    job->spec.exec_options.files.download.len > 0;
@@ -168,7 +168,7 @@ bool result_sources_omit_lost_attempt(const struct job *job)
 	       last.cause == ATTEMPT_LOST;
 }
 
-/* A worker before 0.5.0 does not report what it has saved, and a lost one may return with an archive. */
+/* Older records do not say what was saved, and a lost worker may return with an archive. */
 static bool last_attempt_may_have_saved(const struct job *job)
 {
 	struct past_attempt last;

@@ -8,7 +8,7 @@ struct result_source {
 	struct attempt attempt;
 	struct id worker;
 	bool succeeded;      /* otherwise it may have been killed before it saved any */
-	uint32_t index;      /* of an array element; 0 from older directors */
+	uint32_t index;      /* of an array element */
 	struct id copy_node; /* serves a copy, if the director knows of one */
 	bool was_lost;       /* set only beside the source of another attempt */
 	bool keeps_promise;  /* reading it must not count as a confirmation */

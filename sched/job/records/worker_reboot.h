@@ -1,4 +1,4 @@
-/* A worker's part in `witan node reboot`, which its record stores from SCHEMA_REBOOTS.
+/* A worker's part in `witan node reboot`, which its record stores.
  *
  *                its turn             idle                  a new boot id, and healthy
  *     QUEUED ------------> DRAINING ------> RESTARTING ------------------------------> DONE

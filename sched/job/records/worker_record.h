@@ -21,7 +21,7 @@ enum worker_admin_mode {
 	WORKER_ADMIN_MODE_COUNT,
 };
 
-/* Who took a worker out of service, or last changed the reason. All zero before SCHEMA_DRAINS. */
+/* Who took a worker out of service, or last changed the reason. Absent in older records. */
 struct worker_admin_author {
 	uint64_t time_us; /* wall clock */
 	uint32_t uid;
@@ -30,14 +30,13 @@ struct worker_admin_author {
 	bool is_worker; /* not an admin: the worker has asked for it itself */
 };
 
-/* Decisions about a worker that must survive a change of director. All zero before schema version
- * 2. */
+/* Decisions about a worker that must survive a change of director. */
 struct worker_admin_state {
 	enum worker_admin_mode mode; /* change it with the functions below */
 	uint64_t drain_deadline_us;  /* wall clock; 0 for none */
 	/* Length of the extended lease granted for an agent restart; 0 if none is outstanding. */
 	uint32_t restart_grace_ms;
-	/* Why it was disabled or drained; from SCHEMA_WORKER_REASONS. */
+	/* Why it was disabled or drained. */
 	char reason[WORKER_ADMIN_REASON_MAX + 1];
 	struct worker_admin_author author;
 };
@@ -60,8 +59,7 @@ void worker_admin_disable(struct worker_admin_state *admin);
 /* Also clears the deadline, the reason and the author. */
 void worker_admin_enable(struct worker_admin_state *admin);
 
-/* All zero unless the worker is absent (sched/director/control/workers/worker_expiry.h). Older directors
- * ignore it, and drop it when they rewrite the record. */
+/* All zero unless the worker is absent (sched/director/control/workers/worker_expiry.h). */
 struct worker_absence {
 	uint64_t since_us; /* wall clock */
 	bool left;         /* it shut down gracefully */
@@ -77,7 +75,7 @@ struct worker_record {
 	struct resources capacity;
 	/* Length of the lease extension that its keeper may have, or 0. */
 	uint32_t extension_ms;
-	/* A scheduler that runs jobs, and so is listed while it is away; from SCHEMA_WORKER_REASONS. */
+	/* A scheduler that runs jobs, and so is listed while it is away. */
 	bool is_working_scheduler;
 	struct worker_reboot reboot;
 };

@@ -84,8 +84,9 @@ struct job_attribute {
 	/* The range of a number, or the maximum length of a text. Raising a released maximum needs
 	 * a schema gate, because the codec enforces it. */
 	uint64_t min, max;
-	/* If not 0, a lower maximum for services and calendar entries. Every director parses their
-	 * files again, and older versions refuse more. */
+	/* If not 0, a lower maximum for services and calendar entries, whose files every director
+	 * parses again. */
+	/* UPGRADE_FROM(0.6.0): its director refuses more. Accept more from the next level on. */
 	uint32_t stored_max;
 
 	enum attribute_type type;
@@ -96,7 +97,7 @@ struct job_attribute {
 	enum attribute_audience audience;
 	uint16_t offset, size; /* of the member */
 	uint8_t tag;        /* of its extension; 0 if it is encoded otherwise. Never reuse one. */
-	uint8_t since;      /* the schema version that introduced the tag */
+	uint8_t since;      /* the level that the tag needs; 0 if every director has that level */
 	bool repeatable;    /* a job file may give its key several times */
 	bool api_with_file; /* a request may combine it with a job file, which it overrides */
 };

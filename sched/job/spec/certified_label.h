@@ -4,8 +4,7 @@
  *     constraint   certified:KEY:VALUE    not-certified:KEY:VALUE
  *
  * An admin assigns certified labels through an invite (sched/auth/certified_record.h). A constraint
- * on one has no `=`, so that every older client and director refuses the job. They would match any
- * other form against the labels that a worker sets itself. */
+ * on one has no `=`, so it can never match a label that a worker sets itself. */
 #pragma once
 
 #include "core/config/selector.h"

@@ -15,7 +15,6 @@
 #include "core/base/pack.h"
 #include "sched/job/arrays/array.h"
 
-/* Those after DEPENDENCY_SUCCEEDED need SCHEMA_COMBINATIONS. */
 enum dependency_condition {
 	DEPENDENCY_ENDED,
 	DEPENDENCY_SUCCEEDED,
@@ -38,7 +37,7 @@ extern const char *const dependency_prefixes[DEPENDENCY_CONDITION_COUNT];
 struct job_dependency {
 	char job[JOB_REF_LEN + 1];
 	enum dependency_condition condition;
-	bool is_alternative; /* one of these suffices; needs SCHEMA_COMBINATIONS */
+	bool is_alternative; /* one of these suffices */
 };
 
 /* Reads an encoded list in order. */

@@ -33,7 +33,7 @@ struct idempotency_record {
 	/* For another change: when it was made, and the node that it concerned, if any. */
 	struct epoch epoch;
 	struct id subject;
-	char warning[192]; /* that its response had; needs SCHEMA_RETENTION */
+	char warning[192]; /* that its response had */
 };
 
 MUST_USE enum err idempotency_record_encode(const struct idempotency_record *key,

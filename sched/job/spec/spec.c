@@ -14,7 +14,6 @@
 #include "sched/job/spec/dependency.h"
 #include "sched/proto/files/job_inputs.h"
 #include "sched/proto/protocol_fields.h"
-#include "sched/state/schema_version.h"
 
 _Static_assert(JOB_SIZE_MAX == 768 << 10 && JOB_TEXT_MAX == 64 << 10 &&
 		       JOB_ARGUMENTS_MAX == 65536 && ARGV_MAX == 1024,
@@ -25,7 +24,6 @@ enum {
 	STEP_FIELDS = 7,
 	FLAG_PAUSE_BEFORE = 1,
 	FLAG_WITH_PREVIOUS = 2,
-	DEPENDENCIES_BEFORE_WORKLOADS_MAX = 64,
 	KNOWN_FLAGS = FLAG_PAUSE_BEFORE | FLAG_WITH_PREVIOUS,
 };
 
@@ -441,22 +439,6 @@ struct bytes job_spec_line(const struct job_spec *spec)
 	return bytes_strip_prefix(&first, BYTES(LINE_VARIABLE)) ? first : (struct bytes){0};
 }
 
-/* Whether workers from before SCHEMA_WORKLOADS cannot decode its assignments. */
-static bool is_large(const struct job_spec *spec)
-{
-	struct unpack u;
-
-	if (spec->command.len + spec->steps.len + spec->env.len + spec->exec_options.secrets.len >
-	    JOB_TEXT_MAX)
-		return true;
-	if (spec->steps.len <= ARGV_MAX) /* an argument takes at least one byte */
-		return count_items(spec->command) > ARGV_MAX;
-	for (uint32_t left = unpack_init_array(&u, spec->steps); left > 0; left--)
-		if (count_items(decode_step(&u).command) > ARGV_MAX)
-			return true;
-	return false;
-}
-
 bool job_spec_has_certified_constraint(const struct job_spec *spec)
 {
 	struct unpack u;
@@ -469,39 +451,10 @@ bool job_spec_has_certified_constraint(const struct job_spec *spec)
 	return false;
 }
 
-/* Directors before SCHEMA_COMBINATIONS refuse these jobs, and would mishandle a stored one. */
-static bool is_new_combination(const struct job_spec *spec)
-{
-	struct dependency_reader reader = dependencies_read(spec->dependencies);
-
-	for (struct job_dependency dependency; dependencies_next(&reader, &dependency);)
-		if (dependency.condition > DEPENDENCY_SUCCEEDED || dependency.is_alternative)
-			return true;
-	if (job_spec_is_gang(spec) && spec->array.step > 0)
-		return true;
-	if (spec->warn_before_ms == 0)
-		return false;
-	const uint32_t warned = job_spec_warned_step_count(spec);
-
-	return spec->exec_options.image.reference[0] ||
-	       (warned > 0 && warned < job_spec_step_count(spec));
-}
-
 uint32_t job_spec_schema_version(const struct job_spec *spec)
 {
-	uint32_t version = spec->steps.len > 0 ? SCHEMA_STEPS : SCHEMA_INITIAL;
+	uint32_t version = 0;
 
-	if (is_new_combination(spec))
-		version = SCHEMA_COMBINATIONS;
-	else if (job_spec_has_certified_constraint(spec))
-		version = SCHEMA_CERTIFIED;
-	else if (spec->exec_options.files.inputs.text.len > 0)
-		version = SCHEMA_PIPELINES;
-	else if (is_large(spec) || job_spec_size(spec) > JOB_TEXT_MAX || spec->array.runs.len > 0 ||
-		 dependencies_count(spec->dependencies) > DEPENDENCIES_BEFORE_WORKLOADS_MAX)
-		version = SCHEMA_WORKLOADS;
-	else if (has_parallel_steps(spec))
-		version = SCHEMA_PARALLEL_STEPS;
 	for (const struct job_attribute *a = job_attributes; a->name; a++)
 		if (a->since > version && is_extension_set(a, spec))
 			version = a->since;
@@ -510,17 +463,12 @@ uint32_t job_spec_schema_version(const struct job_spec *spec)
 
 uint32_t job_spec_required_capabilities(const struct job_spec *spec)
 {
-	const bool has_line = spec->lines.count > 0 || job_spec_line(spec).len > 0;
-	/* The shell of launch.h cannot reach into a container, and would lose the checkpoint. */
 	const bool needs_supervision =
-		spec->warn_before_ms > 0 &&
-		(spec->exec_options.image.reference[0] || spec->checkpoint[0]);
+		spec->stdout_path[0] || spec->stderr_path[0] || spec->warn_before_ms > 0;
 
 	return exec_options_required_capabilities(&spec->exec_options) |
 	       (needs_supervision ? EXEC_CAP_SUPERVISION : 0u) |
-	       (spec->terminal[0] ? EXEC_CAP_SESSIONS : 0u) |
-	       exec_options_path_capabilities(&spec->exec_options.files, spec->checkpoint[0]) |
-	       (has_line || is_large(spec) ? EXEC_CAP_LARGE_JOBS : 0u);
+	       (spec->checkpoint[0] ? EXEC_CAP_FILES : 0u);
 }
 
 /* --- spec --- */

@@ -2,8 +2,7 @@
  *
  * It is encoded as ten base fields, followed by an array of extensions if any is set: pairs of tag
  * and value, in ascending tag order. Extensions change what a job means, so a reader must not skip
- * them. Unknown tags are rejected. A spec with extensions also moves its command among them, so
- * that a version that predates extensions finds no command and rejects the spec. */
+ * them. Unknown tags are rejected. A spec with extensions also moves its command among them. */
 #pragma once
 
 #include <stdbool.h>
@@ -95,7 +94,7 @@ uint32_t job_spec_field_count(const struct job_spec *spec);
  * fields or tags fail with ERR_VERSION. */
 void job_spec_decode(struct unpack *u, uint32_t field_count, struct job_spec *spec);
 bool job_spec_has_extensions(const struct job_spec *spec);
-/* The lowest schema version that allows the spec's attributes and sizes. */
+/* The level that the spec needs, or 0 if every director has that level. */
 uint32_t job_spec_schema_version(const struct job_spec *spec);
 /* In the job or in a step. */
 bool job_spec_has_certified_constraint(const struct job_spec *spec);
@@ -115,8 +114,7 @@ const char *job_spec_validate(const struct job_spec *spec);
 /* Whether the job is one worker's part of `witan exec`. It preempts nothing, may run on a worker
  * that is kept for GPU jobs, and its result says nothing about the worker's health. */
 bool job_spec_is_exec(const struct job_spec *spec);
-/* Before SCHEMA_EXEC, and from older clients, only its options identify `witan exec`. Its jobs then
- * also name their worker by id, but its request for the list of workers does not. */
+/* In older records, only these options and a worker that is named by id identify `witan exec`. */
 bool job_spec_has_exec_options(const struct job_spec *spec);
 
 uint32_t job_spec_task_count(const struct job_spec *spec); /* at least 1 */

@@ -11,7 +11,7 @@ struct lan {
 	struct world *w;
 	uint32_t expects[NODES_MAX];
 	bool declines[NODES_MAX];
-	bool is_service[NODES_MAX]; /* its role is fixed, as that of an agent of 0.5.0 */
+	bool is_service[NODES_MAX]; /* its role is fixed */
 	bool promoted[NODES_MAX];   /* its next start is as a scheduler */
 	uint32_t promotions, demotions;
 	uint32_t side[NODES_MAX];             /* machines on the same side are connected */

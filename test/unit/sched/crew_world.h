@@ -15,14 +15,12 @@
 #include "sched/director/placement/choice.h"
 #include "sched/job/spec/spec.h"
 
-static const uint8_t no_fingerprint[16];
-
 /* Worker `n` is called w`n`. */
 static inline struct worker_entry *hand(struct worker_table *crew, uint8_t n, uint32_t slots,
 					const char *zone, const char *labels)
 {
 	struct worker_entry *h = worker_table_add(crew, (struct id){{n}});
-	struct attach_request a = {.node = h->id, .slots = slots};
+	struct attach_request a = {.node = h->id, .slots = slots, .capabilities = EXEC_CAPS_ALWAYS};
 	struct node_info facts = {.id = h->id, .roles = ROLE_WORKER};
 
 	snprintf(facts.name, sizeof(facts.name), "w%u", n);

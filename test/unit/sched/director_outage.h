@@ -17,7 +17,6 @@ static struct world *world_with_outage_settings(void **state)
 		w->director[i]->config.outage_grace_ms = GRACE_MS;
 		w->director[i]->config.planned_outage_grace_ms = EXTENSION_MS;
 	}
-	w->worker[0].can_hold = EXEC_CAP_LEASE_TERMS;
 	connect_worker(w, "w1");
 	submit_job(w, (struct wanted){.on_lost = ON_LOST_RESTART});
 	advance(w, SECOND);

@@ -53,7 +53,9 @@ struct fake {
 	uint8_t machine_boot[16];
 	uint32_t slots;
 	struct resources capacity;
-	uint32_t can_hold; /* 0: a program that knows of no limits */
+	uint32_t can_hold;       /* its capabilities beyond EXEC_CAPS_ALWAYS */
+	uint32_t lacks;          /* capabilities that it does not announce */
+	uint32_t schema_version; /* 0 for SCHEMA_LATEST */
 	bool connected, attached, mute, whole, spool_lost;
 	struct held_attempt held[HELD_MAX];
 	uint32_t count;
@@ -112,7 +114,7 @@ struct world {
 	uint32_t reads, reads_most;       /* of files; at one time */
 	struct buffer large;              /* the last answer that has no room in `answer` */
 	void (*observe)(struct world *w); /* optional; called after each delivery */
-	/* Required if a worker has EXEC_CAP_SET_TIMEOUT. */
+	/* Required if a test changes the timeout of a running job. */
 	void (*receive_timeout)(struct world *w, struct fake *f, struct bytes body);
 };
 
@@ -214,9 +216,10 @@ static void fake_attach(struct world *w, struct fake *f)
 				   .slots = f->slots,
 				   .capacity = f->capacity,
 				   .complete = f->whole,
-				   .schema_version = SCHEMA_LATEST,
+				   .schema_version =
+					   f->schema_version ? f->schema_version : SCHEMA_LATEST,
 				   .held_count = f->spool_lost ? 0 : f->count,
-				   .capabilities = f->can_hold};
+				   .capabilities = (f->can_hold | EXEC_CAPS_ALWAYS) & ~f->lacks};
 	struct buffer b;
 	enum err err;
 

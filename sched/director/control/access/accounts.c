@@ -6,7 +6,6 @@
 #include "sched/director/control/access/access_records.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/role/failover.h"
-#include "sched/director/control/role/schema_upgrade.h"
 
 #define LINK_ROWS_SIZE_MAX 2048u
 
@@ -103,6 +102,5 @@ void accounts_retire_login(struct director *d, const char *login)
 	struct link_record link;
 
 	link_record_read(access_records_view(d), login, &link);
-	if (schema_upgrade_reached(d, SCHEMA_ACCOUNTS))
-		put_link(d, login, &(struct link_record){.unlinks = link.unlinks + 1});
+	put_link(d, login, &(struct link_record){.unlinks = link.unlinks + 1});
 }

@@ -3,7 +3,6 @@
 
 #include "sched/director/control/context.h"
 #include "sched/director/control/reply.h"
-#include "sched/director/control/role/schema_upgrade.h"
 
 #define ROOT_UID 0u
 
@@ -40,7 +39,7 @@ bool authorize_is_admin_exec(const struct director *d, const struct job_spec *sp
 			     const struct principal *caller)
 {
 	return spec->is_exec && !job_spec_is_gang(spec) && !caller->is_job &&
-	       runs_the_cluster(caller, d->config.uid) && schema_upgrade_reached(d, SCHEMA_DRAINS);
+	       runs_the_cluster(caller, d->config.uid);
 }
 
 const char *authorize_backup(const struct principal *caller, uint32_t own_uid)

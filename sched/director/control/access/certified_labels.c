@@ -7,7 +7,6 @@
 #include "sched/auth/certified_record.h"
 #include "sched/director/control/access/access_records.h"
 #include "sched/director/control/context.h"
-#include "sched/director/control/role/schema_upgrade.h"
 #include "sched/director/control/txn.h"
 
 _Static_assert(CERTIFIED_NODES_MAX > WORKER_TABLE_MAX, "some record can always be replaced");
@@ -18,10 +17,6 @@ const char *certified_labels_check_available(const struct director *d, uint8_t *
 	if (!d->config.credentials || !trust_is_secure(&d->config.credentials->trust))
 		return "certified labels need secure mode, because with a shared key any node can "
 		       "act as an admin; `witan secure` converts the cluster";
-	*code = EXIT_NO_DIRECTOR;
-	if (!schema_upgrade_reached(d, SCHEMA_CERTIFIED))
-		return "some nodes run a version without certified labels; upgrade them, then try "
-		       "again" HELD_LEVEL_HINT;
 	return NULL;
 }
 

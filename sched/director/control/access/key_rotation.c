@@ -13,7 +13,6 @@
 #include "sched/director/control/access/invites.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/role/failover.h"
-#include "sched/director/control/role/schema_upgrade.h"
 #include "sched/director/control/role/standbys.h"
 #include "sched/job/records/state_key.h"
 
@@ -147,7 +146,7 @@ static bool may_write(const struct director *d)
 	TAILQ_FOREACH (batch, &d->batches.list, link)
 		if (batch->token == d->key_rotation->write_token)
 			return false;
-	return schema_upgrade_reached(d, SCHEMA_SECURE) && failover_may_commit(d);
+	return failover_may_commit(d);
 }
 
 bool key_rotation_may_change(const struct director *d)

@@ -14,7 +14,6 @@
 #include "sched/director/control/results/inputs.h"
 #include "sched/director/control/results/result_retention.h"
 #include "sched/director/control/results/result_rule.h"
-#include "sched/director/control/role/schema_upgrade.h"
 #include "sched/director/control/role/wall_clock.h"
 #include "sched/director/control/txn.h"
 #include "sched/director/model/attempt_state.h"
@@ -417,24 +416,19 @@ uint32_t arrays_first_uncommitted(const struct director *d, const struct array_s
 	return next;
 }
 
-/* Without its record, an element from next_index on would start again. Below SCHEMA_ELEMENTS, one
- * that was cancelled before its start would count towards max_failures. */
-static bool needs_record(const struct director *d, const struct job *array,
-			 const struct job_entry *entry)
+/* Without its record, an element from next_index on would start again. */
+static bool needs_record(const struct job *array, const struct job_entry *entry)
 {
 	uint32_t index;
 
-	if (!job_array_element_index(array->id, &array->spec.array, entry->id, &index) ||
-	    index >= array->progress.next_index)
-		return true;
-	return entry->attempt == 0 && !job_state_is_ended(array->state) &&
-	       !schema_upgrade_reached(d, SCHEMA_ELEMENTS);
+	return !job_array_element_index(array->id, &array->spec.array, entry->id, &index) ||
+	       index >= array->progress.next_index;
 }
 
 static bool may_prune(const struct director *d, const struct job *array,
 		      const struct job_entry *entry, bool is_purge)
 {
-	return job_entry_is_committed(entry) && (is_purge || !needs_record(d, array, entry)) &&
+	return job_entry_is_committed(entry) && (is_purge || !needs_record(array, entry)) &&
 	       !dependency_index_has_dependents(&d->jobs.dependencies, entry->id) &&
 	       !inputs_retain_job(d, entry);
 }
@@ -447,8 +441,6 @@ static void count_pruned(const struct director *d, const struct array_state *ele
 	progress->succeeded += entry->state == JOB_DONE;
 	progress->failed += entry->state != JOB_DONE;
 	array->results.released_count += results_are_released(d, entry);
-	if (!schema_upgrade_reached(d, SCHEMA_ELEMENTS))
-		return;
 	progress->cancelled_count += entry->state == JOB_CANCELLED;
 	if (entry->attempt > 0 && progress->started_us == 0)
 		progress->started_us = elements->started_us;
@@ -474,7 +466,7 @@ static struct pending_batch *prune_elements(struct director *d, struct array_sta
 		next = job_list_next(entry);
 		if (may_prune(d, &array, entry, is_purge)) {
 			pruned[count++] = entry;
-			skips_index = skips_index || needs_record(d, &array, entry);
+			skips_index = skips_index || needs_record(&array, entry);
 		} else if (kind == ELEMENT_UNSTARTED) {
 			/* Many may have to stay, so the next sweep begins with others. */
 			TAILQ_REMOVE(&list->entries, entry, link);

@@ -6,8 +6,8 @@
 #include "sched/director/control/arrays/elements.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/prerequisite.h"
-#include "sched/director/control/role/schema_upgrade.h"
 #include "sched/director/control/txn.h"
+#include "sched/old_data/slurm_dependencies.h"
 
 #define INDEXES_PER_TURN 2048u
 /* With this many elements ready to start, an array gains nothing by passing over one that waits.
@@ -25,20 +25,10 @@ static struct array_state *find_array(const struct director *d,
 	return entry ? job_index_as_array(&d->jobs, entry) : NULL;
 }
 
-static bool has_ended(const struct array_state *other)
+static uint32_t count_finished(const struct array_state *array)
 {
-	return other->entry->ended && job_entry_is_committed(other->entry);
-}
-
-/* In version 0.4.0, the dependency otherwise acted as `afterok`. */
-static bool applies_by_legacy_rules(const struct job *job, const struct array_state *other)
-{
-	const uint32_t finished = other->progress.succeeded + other->progress.failed +
-				  other->ended[ELEMENT_SUCCEEDED].count +
-				  other->ended[ELEMENT_FAILED].count;
-
-	return has_ended(other) && finished == job_array_count(&other->range) &&
-	       job_array_contains_all(&other->range, &job->spec.array);
+	return array->progress.succeeded + array->progress.failed +
+	       array->ended[ELEMENT_SUCCEEDED].count + array->ended[ELEMENT_FAILED].count;
 }
 
 bool corresponding_applies(const struct director *d, const struct job *job,
@@ -52,10 +42,11 @@ bool corresponding_applies(const struct director *d, const struct job *job,
 
 	if (!other)
 		return false;
-	if (prerequisite_has_legacy_rules(d, job))
-		return applies_by_legacy_rules(job, other);
-	if (!schema_upgrade_reached(d, SCHEMA_ELEMENTS) && !has_ended(other))
-		return false;
+	if (prerequisite_has_old_rules(d, job))
+		return old_slurm_aftercorr_is_by_index(
+			other->entry->ended && job_entry_is_committed(other->entry),
+			job_array_count(&other->range) - count_finished(other),
+			job_array_contains_all(&other->range, &job->spec.array));
 	return array_state_count_ended_records(other) + other->progress.succeeded +
 		       other->progress.failed >
 	       0;
@@ -219,7 +210,6 @@ enum step { STEP_PASSED, STEP_BLOCKED, STEP_REST_FAILED };
 static enum step decide_element(struct director *d, struct array_state *elements,
 				const struct job *array, uint32_t index)
 {
-	const bool has_records = schema_upgrade_reached(d, SCHEMA_ELEMENTS);
 	char reason[JOB_REASON_MAX];
 
 	if (job_index_find(&d->jobs, job_array_element_id(array->id, index)))
@@ -229,11 +219,10 @@ static enum step decide_element(struct director *d, struct array_state *elements
 	if (status == PREREQUISITE_MET)
 		return STEP_PASSED;
 	const enum outlook outlook = worst_outlook(d, array, index);
-	const bool cancels = status == PREREQUISITE_FAILED &&
-			     !(has_records && prerequisite_failure_keeps_pending(d, array));
+	const bool cancels =
+		status == PREREQUISITE_FAILED && !prerequisite_failure_keeps_pending(d, array);
 
-	if (outlook == OUTLOOK_HOPELESS ||
-	    (!has_records && !(cancels && arrays_has_room_for_record(d, elements))))
+	if (outlook == OUTLOOK_HOPELESS)
 		return STEP_REST_FAILED;
 	if (!cancels && (outlook == OUTLOOK_UNREACHED || !arrays_has_room_for_record(d, elements) ||
 			 array_state_count_startable(elements) >= READY_ELEMENTS_MAX))

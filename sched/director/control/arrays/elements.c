@@ -7,7 +7,6 @@
 #include "core/base/must.h"
 #include "sched/director/control/arrays/line_records.h"
 #include "sched/director/control/context.h"
-#include "sched/director/control/role/schema_upgrade.h"
 #include "sched/director/control/txn.h"
 #include "sched/job/launch.h"
 #include "sched/proto/end_reason.h"
@@ -90,7 +89,7 @@ static void cancel_with_array(struct job *element, const struct job *array)
 {
 	if (array->progress.rest_cancelled)
 		job_cancel_for(element, END_REASON_UNMET_ELEMENT,
-			       END_TEXT_PREREQUISITE_ELEMENT "of this index did not succeed",
+			       "the prerequisite's element of this index did not succeed",
 			       array->ended_us);
 	else if (end_reason_is_unmet_dependency(array->end_reason))
 		job_cancel_for(element, array->end_reason, array->reason, array->ended_us);
@@ -128,8 +127,7 @@ void elements_derive(const struct director *d, const struct array_state *element
 			    .array_index = index};
 	memcpy(job->owner, array->owner, sizeof(job->owner));
 	memcpy(job->account, array->account, sizeof(job->account));
-	if (schema_upgrade_reached(d, SCHEMA_USAGE))
-		job->ready_us = array->ready_us ? array->ready_us : array->submitted_us;
+	job->ready_us = array->ready_us ? array->ready_us : array->submitted_us;
 	if (array->spec.lines.count > 0 && !line_records_find(d, elements->lines, index, &line)) {
 		problem = "its line is missing from the cluster state";
 	} else if (job->spec.columns.len > 0) {

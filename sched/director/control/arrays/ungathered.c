@@ -3,7 +3,6 @@
 
 #include "sched/director/control/context.h"
 #include "sched/director/control/role/failover.h"
-#include "sched/director/control/role/schema_upgrade.h"
 #include "sched/director/control/txn.h"
 
 static bool has_room(const struct director *d)
@@ -11,10 +10,9 @@ static bool has_room(const struct director *d)
 	return kv_size(d->map) <= d->config.state_max / 2 && d->jobs.order.count <= JOBS_MAX / 2;
 }
 
-void ungathered_mark(const struct director *d, struct job *job)
+void ungathered_mark(struct job *job)
 {
-	job->progress.is_ungathered =
-		job->spec.lines.count > 0 && schema_upgrade_reached(d, SCHEMA_UNGATHERED);
+	job->progress.is_ungathered = job->spec.lines.count > 0;
 }
 
 static bool is_ungathered(const struct array_state *array)

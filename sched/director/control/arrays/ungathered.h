@@ -12,7 +12,7 @@
 struct director;
 
 /* For a job that is submitted or retried. */
-void ungathered_mark(const struct director *d, struct job *job);
+void ungathered_mark(struct job *job);
 /* Whether its record outlasts the history's limit on jobs. As many again may, because several of the
  * director's searches visit all arrays. */
 bool ungathered_keeps_record(const struct director *d, const struct array_state *array);

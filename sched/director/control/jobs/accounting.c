@@ -8,7 +8,6 @@
 #include "core/base/grow.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/queue/given_back.h"
-#include "sched/director/control/role/schema_upgrade.h"
 #include "sched/director/control/stamps.h"
 #include "sched/director/control/workers/lease_history.h"
 #include "sched/job/cause_rules.h"
@@ -352,7 +351,7 @@ static uint64_t find_real_end_us(const struct director *d, const struct job_entr
 
 	if (job->ended_us == entry->ended_us)
 		return job->real_end_us;
-	if (!job_state_is_ended(job->state) || !schema_upgrade_reached(d, SCHEMA_REAL_ENDS))
+	if (!job_state_is_ended(job->state))
 		return 0;
 	if (d->accounting->last_end_us != 0)
 		end_us = last_attempt_end_us(d, job);
@@ -371,7 +370,7 @@ static bool fits_workers(const struct director *d, const struct job_entry *entry
 	const struct job_size size = job_size_of(&job->spec, &named);
 	bool is_assigned = false;
 
-	if ((!size.cpu_percent && !size.memory) || !schema_upgrade_reached(d, SCHEMA_REAL_ENDS))
+	if (!size.cpu_percent && !size.memory)
 		return false;
 	for (uint32_t i = 0; i < steps->count; i++) {
 		const struct parallel_step *step = &steps->items[i];
@@ -395,8 +394,6 @@ const struct job *accounting_observe(struct director *d, const struct job_entry 
 {
 	struct staged_steps steps;
 
-	if (!schema_upgrade_reached(d, SCHEMA_USAGE))
-		return job;
 	*copy = *job;
 	list_steps(job, only_ended, &steps);
 	d->accounting->last_end_us = 0;

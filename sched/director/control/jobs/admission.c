@@ -87,12 +87,6 @@ const char *admission_check_spec(const struct director *d, const struct job_spec
 		return job_layouts_validate(spec);
 	if (spec->not_before_us && spec->not_before_us + START_TIME_PAST_MAX_US < d->wall_us)
 		return "the job's start time has passed";
-	/* With the code of an older director, so that sbatch can submit the job without them. */
-	if ((spec->mail_type[0] || spec->mail_user[0]) &&
-	    !schema_upgrade_reached(d, SCHEMA_NOTIFICATIONS))
-		return "a job can ask for mail once the cluster's upgrade is complete";
-	if (spec->layouts.processes > 0 && !schema_upgrade_reached(d, SCHEMA_LAYOUTS))
-		return "a job can have a range of nodes once the cluster's upgrade is complete";
 	*code = EXIT_NO_DIRECTOR;
 	if (!schema_upgrade_reached(d, job_spec_schema_version(spec)))
 		return ERROR_JOB_NEEDS_UPGRADE;
@@ -292,7 +286,7 @@ void admission_add_job(struct director *d, const struct submit_request *submit,
 		job.spec.kill_after_ms = d->config.kill_after_ms;
 	if (job.spec.max_output == 0)
 		job.spec.max_output = d->config.max_output;
-	ungathered_mark(d, &job);
+	ungathered_mark(&job);
 	job_submit(&job);
 	pending->job = job.id;
 	memcpy(pending->key, submit->key, sizeof(pending->key));

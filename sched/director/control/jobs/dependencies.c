@@ -9,7 +9,6 @@
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/job_numbers.h"
 #include "sched/director/control/jobs/prerequisite.h"
-#include "sched/director/control/role/schema_upgrade.h"
 #include "sched/director/control/txn.h"
 #include "sched/job/spec/dependency.h"
 #include "sched/proto/end_reason.h"
@@ -89,27 +88,11 @@ static void stage_unmet(struct director *d, struct job_entry *entry, struct job 
 	(void)txn_stage_job(d, entry, job);
 }
 
-/* Below SCHEMA_ELEMENTS the other arrays have ended, and the job waits until its elements are
- * cancelled. */
-static void release_after_arrays(struct director *d, struct job_entry *entry, struct job *job)
-{
-	const enum corresponding_result result =
-		corresponding_advance(d, job_index_as_array(&d->jobs, entry), job);
-
-	if (result == CORRESPONDING_DONE)
-		stage_remaining(d, entry, job, &(struct dependency_list){0});
-	else if (result == CORRESPONDING_REST_FAILED)
-		stage_unmet(d, entry, job, END_REASON_UNMET_ELEMENT,
-			    END_TEXT_PREREQUISITE_ELEMENT "did not succeed");
-}
-
 /* For an array whose dependencies all apply to single elements. */
 static void follow_arrays(struct director *d, struct job_entry *entry, struct job *job,
 			  const struct dependency_list *remaining)
 {
-	if (!schema_upgrade_reached(d, SCHEMA_ELEMENTS)) {
-		release_after_arrays(d, entry, job);
-	} else if (!job->progress.follows) {
+	if (!job->progress.follows) {
 		job->progress.follows = true;
 		stage_remaining(d, entry, job, remaining);
 	} else if (!elements_are_cancelled(job) &&

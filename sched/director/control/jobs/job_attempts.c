@@ -12,7 +12,6 @@
 #include "sched/director/control/jobs/admission.h"
 #include "sched/director/control/queue/given_back.h"
 #include "sched/director/control/role/failover.h"
-#include "sched/director/control/role/schema_upgrade.h"
 #include "sched/director/control/txn.h"
 #include "sched/director/control/workers/failing_workers.h"
 #include "sched/director/control/workers/leases.h"
@@ -90,8 +89,7 @@ struct pending_batch *job_attempts_assign_gang(struct director *d, struct job_en
 					       struct job *job, struct parallel_step *tasks)
 {
 	skip_forgotten_attempts(d, job);
-	if (job->spec.exec_options.image.reference[0] &&
-	    schema_upgrade_reached(d, SCHEMA_IMAGE_OPTIONS))
+	if (job->spec.exec_options.image.reference[0])
 		job->spec.exec_options.image.awaits_pulls = true;
 	task_ports_skip_taken(d, worker_table_find(&d->workers, tasks[0].worker), job);
 	gang_assign(job, tasks, txn_stamp(d), txn_step_buffers(d));
@@ -229,11 +227,9 @@ void job_attempts_handle_refusal(struct director *d, struct job_entry *entry,
 		job_attempts_ack_on_commit(wait, report->attempt, peer);
 		return;
 	}
-	/* A task that is being stopped may never have reached its worker. An older director would
-	 * restart a multi-node job even if another task then starts. */
-	job.was_given_back = !was_lost &&
-			     (report->code == REFUSAL_WORKER_FAULT || job.state != JOB_EXECUTING) &&
-			     schema_upgrade_reached(d, SCHEMA_UNSTARTED_TASKS);
+	/* A task that is being stopped may never have reached its worker. */
+	job.was_given_back =
+		!was_lost && (report->code == REFUSAL_WORKER_FAULT || job.state != JOB_EXECUTING);
 	/* A new fetch repairs an accident. If the damage returns, the worker may be at fault. */
 	if (report->code == REFUSAL_DAMAGED_FILES && job.rejections > 0)
 		(void)failing_workers_observe_input_refusal(d, entry, &job);

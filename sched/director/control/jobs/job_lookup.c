@@ -9,7 +9,6 @@
 #include "core/proto/rpc.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/job_numbers.h"
-#include "sched/director/control/role/schema_upgrade.h"
 #include "sched/director/control/txn.h"
 #include "sched/job/records/job_number.h"
 #include "sched/job/records/state_key.h"
@@ -337,12 +336,4 @@ bool job_lookup_view(struct director *d, const char *text, struct job_view *view
 	const struct job_entry *entry = job_lookup_or_array(d, text, &index, reply);
 
 	return read_view(d, entry, index, view, reply);
-}
-
-bool job_lookup_prerequisite(struct director *d, const char *text, struct job_view *view,
-			     const struct reply_target *reply)
-{
-	if (schema_upgrade_reached(d, SCHEMA_ELEMENTS))
-		return job_lookup_view(d, text, view, reply);
-	return read_view(d, job_lookup(d, text, reply), NO_ELEMENT, view, reply);
 }

@@ -30,8 +30,5 @@ struct job_entry *job_lookup_or_array(struct director *d, const char *text, uint
 /* Find and read any job. On false, the caller must not respond. */
 bool job_lookup_view(struct director *d, const char *text, struct job_view *view,
 		     const struct reply_target *reply);
-/* The same for a job that another is to wait for, which an older director must find as well. */
-bool job_lookup_prerequisite(struct director *d, const char *text, struct job_view *view,
-			     const struct reply_target *reply);
 /* Whether the job with the number 1 has left the history. */
 bool job_lookup_first_job_is_gone(const struct director *d);

@@ -3,20 +3,15 @@
 
 #include "core/base/bytes_ops.h"
 #include "sched/director/control/context.h"
-#include "sched/director/control/role/schema_upgrade.h"
 #include "sched/job/records/job_number.h"
 #include "sched/job/records/state_key.h"
+#include "sched/old_data/slurm_dependencies.h"
+#include "sched/state/schema_version.h"
 
 struct job_numbers_state {
 	struct job_numbering numbering; /* `next` is 0 until this director numbers a job */
 	uint64_t staged_token;          /* of the batch that has `numbering`, or 0 */
-	bool has_checked_record;        /* see job_numbers_turn() */
 };
-
-static void job_numbers_start(struct director *d)
-{
-	*d->job_numbers = (struct job_numbers_state){0};
-}
 
 static struct job_numbering load_numbering(const struct director *d, uint32_t random)
 {
@@ -32,28 +27,18 @@ static struct job_numbering load_numbering(const struct director *d, uint32_t ra
 	return numbering;
 }
 
-/* Unlike schema_upgrade_reached(), this does not count as a request that has missed a level. */
-static bool is_legacy_level(const struct director *d)
-{
-	return schema_version_read(d->map) < SCHEMA_ELEMENTS;
-}
-
-/* If an older director has numbered jobs below SCHEMA_ELEMENTS, this records
- * them as legacy jobs. */
-static void job_numbers_turn(struct director *d)
+/* The record commits together with the first rise of the level, so the level is still the stored one. */
+static void job_numbers_start(struct director *d)
 {
 	struct job_numbers_state *state = d->job_numbers;
 	struct job_numbering stored;
 
-	if (state->has_checked_record)
+	*state = (struct job_numbers_state){0};
+	if (!old_slurm_level_had_old_rules(schema_version_read(d->map)) ||
+	    !job_numbering_read(d->map, &stored))
 		return;
-	state->has_checked_record = true;
-	if (!is_legacy_level(d) || !job_numbering_read(d->map, &stored) || stored.legacy_end > 0)
-		return;
-	if (state->numbering.next == 0)
-		state->numbering = load_numbering(d, 0);
-	state->numbering.legacy_end = state->numbering.next;
-	state->staged_token = 0;
+	state->numbering = load_numbering(d, 0);
+	state->numbering.old_rules_end = state->numbering.next;
 	job_numbers_stage(d, pending_batches_current(&d->batches));
 }
 
@@ -73,20 +58,16 @@ struct id job_numbers_take(struct director *d, const struct job_spec *spec, stru
 	struct job_numbering *numbering = &d->job_numbers->numbering;
 	const uint32_t element_count = spec->array.step ? job_array_count(&spec->array) : 0;
 
-	if (!schema_upgrade_reached(d, SCHEMA_NUMBERS))
-		return id;
 	if (numbering->next == 0)
 		*numbering = load_numbering(d, get_u32(id.b));
 	do {
 		if (numbering->next == 0 || numbering->next >= UINT32_MAX - element_count) {
 			numbering->next = 1;
-			numbering->legacy_end = 0;
+			numbering->old_rules_end = 0;
 		}
 		id = job_number_into_id(numbering->salt, numbering->next++, id);
 	} while (is_taken(d, id));
 	numbering->next += element_count;
-	if (is_legacy_level(d))
-		numbering->legacy_end = numbering->next;
 	d->job_numbers->staged_token = 0;
 	return id;
 }
@@ -123,14 +104,14 @@ uint32_t job_numbers_of(const struct director *d, const struct job *job)
 		     : 0;
 }
 
-bool job_numbers_is_legacy(const struct director *d, const struct job *job)
+bool job_numbers_is_old(const struct director *d, const struct job *job)
 {
 	struct job_numbering numbering = d->job_numbers->numbering;
 
 	if (numbering.next == 0 && !job_numbering_read(d->map, &numbering))
 		return false;
 	return job_number_from_id(numbering.salt, job_is_element(job) ? job->array_id : job->id) <
-	       numbering.legacy_end;
+	       numbering.old_rules_end;
 }
 
 const struct array_state *job_numbers_find_element(const struct director *d, uint32_t salt,
@@ -150,5 +131,4 @@ const struct array_state *job_numbers_find_element(const struct director *d, uin
 const struct director_module job_numbers_module = {
 	.state = MODULE_STATE(job_numbers),
 	.start = job_numbers_start,
-	.turn = job_numbers_turn,
 };

@@ -7,6 +7,7 @@
 #include "sched/director/control/arrays/elements.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/job_numbers.h"
+#include "sched/old_data/slurm_dependencies.h"
 #include "sched/proto/end_reason.h"
 #include "sched/proto/exec/slurm_job.h"
 
@@ -23,16 +24,16 @@ static bool would_stay_pending_in_slurm(const struct job *job)
 	       slurm_of(job).on_invalid_dependency != SLURM_INVALID_DEPENDENCY_KILL;
 }
 
-bool prerequisite_has_legacy_rules(const struct director *d, const struct job *job)
+bool prerequisite_has_old_rules(const struct director *d, const struct job *job)
 {
-	return job_numbers_is_legacy(d, job) &&
-	       slurm_client_is_before_0_6(job->spec.exec_options.secrets);
+	return job_numbers_is_old(d, job) &&
+	       old_slurm_client_submitted(job->spec.exec_options.secrets);
 }
 
 bool prerequisite_failure_keeps_pending(const struct director *d, const struct job *job)
 {
 	return slurm_of(job).on_invalid_dependency == SLURM_INVALID_DEPENDENCY_WAIT &&
-	       !prerequisite_has_legacy_rules(d, job);
+	       !prerequisite_has_old_rules(d, job);
 }
 
 static bool needs_result(enum dependency_condition condition)
@@ -47,11 +48,11 @@ static enum prerequisite_status check_result(const struct director *d, const str
 					     const struct job *job, char reason[JOB_REASON_MAX])
 {
 	if (condition != DEPENDENCY_SINGLETON && slurm_of(dependent).role != SLURM_ROLE_NONE &&
-	    would_stay_pending_in_slurm(job) && !prerequisite_has_legacy_rules(d, dependent)) {
+	    would_stay_pending_in_slurm(job) && !prerequisite_has_old_rules(d, dependent)) {
 		const bool cancel_would_do =
 			!needs_result(condition) || condition == DEPENDENCY_FAILED;
 
-		snprintf(reason, JOB_REASON_MAX, END_TEXT_PREREQUISITE "%s never ran%s",
+		snprintf(reason, JOB_REASON_MAX, "prerequisite job %s never ran%s",
 			 job_name_text(job).s,
 			 cancel_would_do ? " (submit it with --kill-on-invalid-dep=yes to count "
 					   "that as an end)"
@@ -60,7 +61,7 @@ static enum prerequisite_status check_result(const struct director *d, const str
 	}
 	if (!needs_result(condition) || job_succeeded(job) != (condition == DEPENDENCY_FAILED))
 		return PREREQUISITE_MET;
-	snprintf(reason, JOB_REASON_MAX, END_TEXT_PREREQUISITE "%s %s", job_name_text(job).s,
+	snprintf(reason, JOB_REASON_MAX, "prerequisite job %s %s", job_name_text(job).s,
 		 job_succeeded(job)            ? "did not fail"
 		 : job->state == JOB_FAILED    ? "failed"
 		 : job->state == JOB_ABORTED   ? "was aborted"
@@ -94,7 +95,7 @@ enum prerequisite_status prerequisite_check(const struct director *d, const stru
 	}
 	if (!needs_result(dependency->condition))
 		return PREREQUISITE_MET;
-	snprintf(reason, JOB_REASON_MAX, END_TEXT_PREREQUISITE_GONE "%.8s is no longer available",
+	snprintf(reason, JOB_REASON_MAX, "the result of prerequisite %.8s is no longer available",
 		 dependency->job);
 	return PREREQUISITE_FAILED;
 }
@@ -105,7 +106,7 @@ void prerequisite_describe_warning(const struct director *d, const struct job *j
 	struct dependency_reader reader = dependencies_read(job->spec.dependencies);
 	struct id id;
 
-	if (!job_is_array(job) || prerequisite_has_legacy_rules(d, job))
+	if (!job_is_array(job) || prerequisite_has_old_rules(d, job))
 		return;
 	for (struct job_dependency dependency; dependencies_next(&reader, &dependency);) {
 		if (dependency.condition != DEPENDENCY_CORRESPONDING)

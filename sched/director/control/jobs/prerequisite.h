@@ -16,11 +16,8 @@ enum prerequisite_status prerequisite_check(const struct director *d, const stru
 					    char reason[JOB_REASON_MAX]);
 /* Whether the job has asked to stay pending if it can no longer meet its dependencies. */
 bool prerequisite_failure_keeps_pending(const struct director *d, const struct job *job);
-/* Whether a Slurm job that has not ended keeps the rules of version 0.4.0, because a client before 0.6.0
- * has submitted it at that version's level. Then every cancelled prerequisite counts as ended,
- * --kill-on-invalid-dep has no effect, and `aftercorr` waits for the whole array. */
-bool prerequisite_has_legacy_rules(const struct director *d, const struct job *job);
-/* Writes a warning for the submitter if the job has indexes that an array which it follows lacks. In
- * version 0.4.0, one failure then cancelled the whole job. */
+/* Whether a job that has not ended keeps the rules in sched/old_data/slurm_dependencies.h. */
+bool prerequisite_has_old_rules(const struct director *d, const struct job *job);
+/* Writes a warning for the submitter if the job has indexes that an array which it follows lacks. */
 void prerequisite_describe_warning(const struct director *d, const struct job *job, char *out,
 				   size_t size);

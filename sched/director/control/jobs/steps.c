@@ -114,7 +114,7 @@ void steps_retry_job(struct director *d, struct job *job)
 		job_retry(job);
 	if (job_is_array(job)) {
 		job->progress.retried_us = txn_stamp(d);
-		ungathered_mark(d, job);
+		ungathered_mark(job);
 	}
 }
 

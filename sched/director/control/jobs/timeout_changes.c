@@ -17,7 +17,7 @@
 /* A request goes through these in order, and may end in any of them. */
 enum phase { PHASE_OFFER, PHASE_COMMIT, PHASE_ENFORCE };
 
-enum answer { ANSWER_AWAITED, ANSWER_CONFIRMED, ANSWER_TOO_LATE, ANSWER_UNSUPPORTED };
+enum answer { ANSWER_AWAITED, ANSWER_CONFIRMED, ANSWER_TOO_LATE };
 
 /* It outlasts its attempt: one that has ended meanwhile may have reached the old timeout. */
 struct asked_attempt {
@@ -88,17 +88,6 @@ bool timeout_changes_affect(const struct job_entry *entry, const struct job_spec
 	       entry->state != JOB_ABORTING && job_spec_step(spec, entry->step).timeout_ms == 0;
 }
 
-/* Returns whether the worker will answer. */
-static bool ask_worker(struct director *d, const struct timeout_request *request,
-		       const struct job_entry *entry)
-{
-	const bool can_confirm = entry->worker->capabilities & EXEC_CAP_CONFIRM_TIMEOUT;
-
-	worker_command_set_timeout(d, entry, request->timeout_ms,
-				   can_confirm ? request->serial : 0);
-	return can_confirm;
-}
-
 void timeout_changes_send(struct director *d, const struct job_entry *entry)
 {
 	const struct timeout_request *request = find_request(d, job_entry_attempt(entry).job);
@@ -108,7 +97,7 @@ void timeout_changes_send(struct director *d, const struct job_entry *entry)
 	    !timeout_changes_affect(entry, &job.spec))
 		return;
 	if (request)
-		ask_worker(d, request, entry);
+		worker_command_set_timeout(d, entry, request->timeout_ms, request->serial);
 	else if (job.spec.timeout_ms > 0)
 		worker_command_set_timeout(d, entry, job.spec.timeout_ms, 0);
 }
@@ -134,12 +123,10 @@ static void ask_new_attempts(struct director *d, struct timeout_request *request
 		if (!timeout_changes_affect(entry, &job.spec) ||
 		    find_asked(request, job_entry_attempt(entry)))
 			continue;
-		const enum answer answer =
-			ask_worker(d, request, entry) ? ANSWER_AWAITED : ANSWER_UNSUPPORTED;
-
+		worker_command_set_timeout(d, entry, request->timeout_ms, request->serial);
 		GROW(request->asked, request->asked_capacity, request->asked_count + 1, 4);
-		request->asked[request->asked_count++] =
-			(struct asked_attempt){job_entry_attempt(entry), entry->worker->id, answer};
+		request->asked[request->asked_count++] = (struct asked_attempt){
+			job_entry_attempt(entry), entry->worker->id, ANSWER_AWAITED};
 	}
 }
 
@@ -194,22 +181,6 @@ static const char *name_worker(struct director *d, const struct asked_attempt *a
 	return worker ? worker_entry_name(worker, name) : "the job's worker";
 }
 
-static void reply_success(struct director *d, const struct timeout_request *request)
-{
-	const struct asked_attempt *older = find_answer(request, ANSWER_UNSUPPORTED);
-	struct job_set_response response;
-	char name[NAME_MAX_LEN + 1];
-
-	if (!older) {
-		reply_ok(&request->reply, d->outbox);
-		return;
-	}
-	snprintf(response.warning, sizeof(response.warning),
-		 "the new timeout is not confirmed, because %.64s has an older agent or keeper",
-		 name_worker(d, older, name));
-	reply_body(&request->reply, ENCODE_BODY(d, job_set_response_encode, &response), d->outbox);
-}
-
 static void refuse_unconfirmed(struct director *d, const struct timeout_request *request)
 {
 	char name[NAME_MAX_LEN + 1], text[RPC_ERROR_MAX];
@@ -247,7 +218,7 @@ static bool advance(struct director *d, struct timeout_request *request, timeout
 		return false;
 	}
 	if (request->phase == PHASE_ENFORCE) {
-		reply_success(d, request);
+		reply_ok(&request->reply, d->outbox);
 		return false;
 	}
 	struct pending_batch *batch = commit(d, entry, &request->set, &request->reply);

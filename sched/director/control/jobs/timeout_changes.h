@@ -6,10 +6,7 @@
  *
  * The client hears of success after that. So no worker ends a job earlier than its record says, and a
  * change that fails before its commit cannot end the job. An offer is not stored: a worker gets the
- * committed timeout again when the offer is withdrawn, and whenever it attaches.
- *
- * An agent or keeper of 0.4.0 applies a timeout but cannot confirm it. Nothing waits for that worker,
- * and the response has a warning. */
+ * committed timeout again when the offer is withdrawn, and whenever it attaches. */
 #pragma once
 
 #include <stdint.h>

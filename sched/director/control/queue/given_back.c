@@ -5,7 +5,6 @@
 
 #include "core/base/minmax.h"
 #include "sched/director/control/context.h"
-#include "sched/director/control/role/schema_upgrade.h"
 #include "sched/director/control/txn.h"
 
 #define CHECK_US UINT64_C(200000)
@@ -83,8 +82,7 @@ struct pending_batch *given_back_begin_wait(struct director *d, struct job_entry
 		return NULL;
 	if (!should_wait(entry, task, code))
 		return NULL;
-	if (!schema_upgrade_reached(d, SCHEMA_UNSTARTED_TASKS) ||
-	    txn_read_job(d, entry->parent, &job) != OK)
+	if (txn_read_job(d, entry->parent, &job) != OK)
 		return NULL;
 	gang_give_back_task(&job, entry->step, d->wall_us + given_back_max_wait_us(d), reason,
 			    txn_step_buffers(d));

@@ -267,7 +267,6 @@ const char *wait_reason_pending(const struct director *d, const struct job *job,
 	if (reader.left == 0)
 		return inputs_wait_reason(d, job, out);
 	if (end_reason_is_unmet_dependency(job->end_reason)) {
-		/* An older squeue recognizes the beginning. */
 		snprintf(out, REASON_TEXT_MAX, "%s, so this job can never start", job->reason);
 		return out;
 	}

@@ -5,19 +5,16 @@
 
 #include "sched/auth/owner.h"
 #include "sched/director/control/context.h"
-#include "sched/director/control/role/schema_upgrade.h"
 #include "sched/director/control/services/calendar_records.h"
 
 void calendar_failures_set(struct director *d, struct pending_batch *batch, const char *name)
 {
-	if (schema_upgrade_reached(d, SCHEMA_NOTIFICATIONS))
-		stage_put(d, batch, state_key_named(STATE_CALENDAR_FAILED, name), RPC_NO_ARGUMENTS);
+	stage_put(d, batch, state_key_named(STATE_CALENDAR_FAILED, name), RPC_NO_ARGUMENTS);
 }
 
 void calendar_failures_clear(struct director *d, struct pending_batch *batch, const char *name)
 {
-	if (schema_upgrade_reached(d, SCHEMA_NOTIFICATIONS))
-		stage_delete(d, batch, state_key_named(STATE_CALENDAR_FAILED, name));
+	stage_delete(d, batch, state_key_named(STATE_CALENDAR_FAILED, name));
 }
 
 void calendar_failures_record_job(struct director *d, struct pending_batch *batch,

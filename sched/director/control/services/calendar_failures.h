@@ -9,7 +9,6 @@
 
 struct director;
 
-/* These write nothing below SCHEMA_NOTIFICATIONS. */
 void calendar_failures_set(struct director *d, struct pending_batch *batch, const char *name);
 void calendar_failures_clear(struct director *d, struct pending_batch *batch, const char *name);
 /* Call for a job that has succeeded or failed. Does nothing unless it is the run of an entry. */

@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "sched/director/control/context.h"
-#include "sched/director/control/role/schema_upgrade.h"
 #include "sched/job/records/state_key.h"
 
 static struct id last_manual_job(const struct director *d, const char *name)
@@ -38,14 +37,12 @@ void calendar_overlap_stage_manual_run(struct director *d, struct pending_batch 
 				       struct next_run *item)
 {
 	item->admitted_job = pending_submits_last(&d->pending_submits)->job;
-	if (schema_upgrade_reached(d, SCHEMA_MANUAL_RUNS))
-		stage_put(d, batch, state_key_named(STATE_MANUAL_RUN, item->name),
-			  bytes_of(&item->admitted_job, sizeof(item->admitted_job)));
+	stage_put(d, batch, state_key_named(STATE_MANUAL_RUN, item->name),
+		  bytes_of(&item->admitted_job, sizeof(item->admitted_job)));
 }
 
 void calendar_overlap_stage_removal(struct director *d, struct pending_batch *batch,
 				    const char *name)
 {
-	if (schema_upgrade_reached(d, SCHEMA_MANUAL_RUNS))
-		stage_delete(d, batch, state_key_named(STATE_MANUAL_RUN, name));
+	stage_delete(d, batch, state_key_named(STATE_MANUAL_RUN, name));
 }

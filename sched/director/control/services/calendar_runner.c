@@ -12,7 +12,6 @@
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/admission.h"
 #include "sched/director/control/limits/limit_checks.h"
-#include "sched/director/control/role/schema_upgrade.h"
 #include "sched/director/control/role/wall_clock.h"
 #include "sched/director/control/services/calendar_failures.h"
 #include "sched/director/control/services/calendar_overlap.h"
@@ -130,8 +129,7 @@ enum err calendar_runner_build_job(struct director *d, const struct next_run *it
 	spec->kill_after_ms = MIN(spec->kill_after_ms, d->config.lease_ms / 2);
 	if (!spec->name[0])
 		memcpy(spec->name, item->name, sizeof(item->name));
-	if (schema_upgrade_reached(d, SCHEMA_NOTIFICATIONS))
-		memcpy(spec->calendar, item->name, sizeof(item->name));
+	memcpy(spec->calendar, item->name, sizeof(item->name));
 	return OK;
 }
 

@@ -5,7 +5,6 @@
 
 #include "core/base/codec.h"
 #include "sched/director/control/context.h"
-#include "sched/director/control/role/schema_upgrade.h"
 #include "sched/director/control/services/service_records.h"
 
 /* Anyone can run a service with parameters that fail, so one failure says little about it. */
@@ -49,7 +48,7 @@ void service_failures_record_job(struct director *d, struct pending_batch *batch
 	const char *name = job->spec.service;
 	struct service_record service;
 
-	if (name[0] == '\0' || !schema_upgrade_reached(d, SCHEMA_STREAKS))
+	if (name[0] == '\0')
 		return;
 	if (job_succeeded(job)) {
 		service_failures_clear(d, batch, name);
