@@ -54,11 +54,8 @@ enum end_reason {
 #define END_REASON_LIMIT 256u
 
 /* How the texts of some reasons begin. */
-#define END_TEXT_OUT_OF_MEMORY        "killed: it needed more than " /* the limit follows */
-#define END_TEXT_LOST                 "lost "
-#define END_TEXT_PREREQUISITE         "prerequisite job "
-#define END_TEXT_PREREQUISITE_GONE    "the result of prerequisite "
-#define END_TEXT_PREREQUISITE_ELEMENT "the prerequisite's element "
+#define END_TEXT_OUT_OF_MEMORY "killed: it needed more than " /* the limit follows */
+#define END_TEXT_LOST          "lost "
 /* And end. */
 #define END_TEXT_UNSTARTED " before it began"
 

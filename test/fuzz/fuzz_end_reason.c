@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "core/base/must.h"
+#include "sched/old_data/job_reasons.h"
 #include "sched/proto/released_texts.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
@@ -24,9 +25,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	     reason == END_REASON_NO_WORKDIR);
 	must((reason == END_REASON_NONE) == (text[0] == '\0'));
 	must(released_attempt_reason(END_REASON_OTHER, text) == END_REASON_OTHER);
-	must((released_job_reason(END_REASON_NONE, text) == END_REASON_NONE) == (text[0] == '\0'));
-	must(released_wait_cause(text) < WAIT_CAUSE_COUNT);
-	(void)released_file_fault(bytes_of(data, size));
+	must((old_job_reason_from_text(text) == END_REASON_NONE) == (text[0] == '\0'));
 	free(text);
 	return 0;
 }

@@ -41,8 +41,8 @@ bool event_log_is_recording(const struct director *d);
 void event_log_append(struct director *d, struct pending_batch *batch,
 		      const struct job_event *event);
 
-/* Begin the log, or keep it from ending. Returns false until that is
- * committed, and otherwise the committed head. */
+/* Begin the log, or keep it from ending. Returns false until that is committed, and otherwise the
+ * committed head. */
 bool event_log_request(struct director *d, struct event_log_head *out);
 /* Move a reader's cursor into the log. Returns false if the reader has missed events. */
 bool event_log_seek(const struct event_log_head *head, struct job_event_cursor *cursor);
