@@ -27,8 +27,6 @@ struct transfer_config {
 	bool shares_parts; /* with other workers, or as the director between them */
 	uint8_t ticket_key[TICKET_KEY_SIZE]; /* secret */
 	const struct kv *map; /* borrowed: the replicated state on a scheduler, else NULL */
-	/* Optional: whether every worker that takes uploads also takes such roots. */
-	bool (*workers_take_parts)(const void *context, bool have_heads);
 	/* Optional: whether this scheduler is about to leave, so that its copies do not count. */
 	bool (*is_leaving)(const void *context);
 	/* With `shares_parts`: the director that this worker is attached to, or id_none. */

@@ -196,7 +196,6 @@ struct worker_entry {
 	bool admits_dependents;
 	uint32_t full_owners[FULL_OWNERS_MAX]; /* hashes of their keys, or 0 */
 	struct result_usage exempt_results;    /* see struct result_room */
-	uint64_t held_no_results_us; /* the latest stamp when it said that it held none, or 0 */
 
 	/* Assigned jobs, maintained by the job index. */
 	LIST_HEAD(, job_entry) jobs;

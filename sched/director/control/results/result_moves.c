@@ -1,7 +1,6 @@
 /* Takes over the promised results of workers that are drained or leave. */
 #include "sched/director/control/results/result_moves.h"
 
-#include "core/machine/respond.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/results/checkpoint_retry.h"
 #include "sched/director/control/results/checkpoints.h"
@@ -10,25 +9,7 @@
 #include "sched/director/control/role/wall_clock.h"
 #include "sched/director/control/txn.h"
 #include "sched/job/records/result_sources.h"
-#include "sched/proto/results/held_results.h"
 #include "sched/proto/results/result_moves.h"
-
-void result_moves_handle_response(struct director *d, const struct event *event)
-{
-	struct worker_entry *worker = worker_table_find(&d->workers, event->frame.peer.id);
-	struct rpc_response response;
-	struct held_results results;
-
-	/* Only on this link is the answer in order with the worker's reports. */
-	if (!worker || !worker_entry_is_accepted(worker) ||
-	    worker->peer.link != event->frame.peer.link)
-		return;
-	if (rpc_response_decode(event->frame.body, &response) != OK || response.code != EXIT_OK ||
-	    held_results_decode(response.body, &results) != OK)
-		return;
-	if (held_results_total(&results) == 0 && results.running == 0)
-		worker->held_no_results_us = txn_last_stamp(d);
-}
 
 static void send_states(struct director *d, const struct peer *to, struct result_moves *moves)
 {

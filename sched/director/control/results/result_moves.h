@@ -11,5 +11,3 @@ void result_moves_remind(struct director *d, const struct worker_entry *worker);
 /* If not, a node that leaves gets no answer, and so gives up after MOVE_WAIT_US. */
 bool result_moves_can_commit(const struct director *d);
 void result_moves_handle_request(struct director *d, const struct event *event);
-/* A worker's list of its results, under DIRECTOR_REQUEST_ID. */
-void result_moves_handle_response(struct director *d, const struct event *event);

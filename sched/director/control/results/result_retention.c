@@ -19,7 +19,6 @@
 #include "sched/job/records/attempt_history.h"
 #include "sched/proto/files/job_inputs.h"
 #include "sched/proto/results/result_checks.h"
-#include "sched/state/schema_version.h"
 
 /* For an array with more elements, every worker checks its archives instead. */
 #define NOTIFIED_ELEMENTS_MAX 64u
@@ -379,12 +378,6 @@ static void notify_all_workers(struct director *d, enum check_scope scope)
 		if (worker_entry_is_accepted(worker))
 			send_states(d, worker, &(struct result_checks){.check_again = scope});
 	}
-}
-
-void result_retention_level_raised(struct director *d, uint32_t from, uint32_t to)
-{
-	if (from < SCHEMA_RETENTION && to >= SCHEMA_RETENTION)
-		notify_all_workers(d, CHECK_STORED); /* for adopt_release() */
 }
 
 void result_retention_notify(struct director *d, struct id job)

@@ -20,8 +20,6 @@ struct pending_batch *result_retention_stage(struct director *d, struct job_entr
 					     struct job *job, enum results_fate fate);
 /* Tell the job's workers which of its archives may go. */
 void result_retention_notify(struct director *d, struct id job);
-/* Call on the serving director. Downloads that only the workers know of can then be recorded. */
-void result_retention_level_raised(struct director *d, uint32_t from, uint32_t to);
 /* A confirmed archive may have waited for this record of its copy. */
 void result_retention_copy_applied(struct director *d, struct bytes record);
 void result_retention_job_committed(struct director *d, const struct job_entry *entry);

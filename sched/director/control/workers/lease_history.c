@@ -91,12 +91,6 @@ static void lease_history_start(struct director *d)
 		stage_record(d, pending_batches_current(&d->batches));
 }
 
-void lease_history_begin(struct director *d, struct pending_batch *batch)
-{
-	if (d->workers.groups[0]->active_jobs > 0)
-		stage_record(d, batch);
-}
-
 static bool has_held_lease(const struct director *d, const struct worker_entry *worker)
 {
 	const struct last_grant *last = &worker->last_grant;

@@ -138,11 +138,6 @@ bool scheduler_records_await_check(const struct director *d)
 	return d->scheduler_records->awaits_first_check;
 }
 
-bool scheduler_records_were_enabled(const struct director *d)
-{
-	return d->scheduler_records->has_made_copies;
-}
-
 static bool is_enabled(const struct director *d)
 {
 	struct bytes key = state_key_prefix(STATE_SCHEDULER);

@@ -16,7 +16,6 @@ extern const struct director_module scheduler_records_module;
 
 /* Call before a copy is made. */
 void scheduler_records_enable(struct director *d);
-bool scheduler_records_were_enabled(const struct director *d);
 /* Whether they were enabled after the last check. */
 bool scheduler_records_await_check(const struct director *d);
 /* Bring the records up to date. Returns the delay until the next call, or UINT64_MAX. */

@@ -4,28 +4,11 @@
 
 static const struct wanted restartable = {.on_lost = ON_LOST_RESTART};
 
-/* w1 reconnects, and attaches with these properties instead of its usual ones. */
-static void attach_as(struct world *w, uint32_t level, uint32_t capabilities)
+static void attach_as(struct world *w, uint32_t level, uint32_t lacks)
 {
-	struct fake *f = &w->worker[0];
-	struct attach_request request = {.node = f->id,
-					 .boot = f->boot,
-					 .serial = ++f->serial,
-					 .slots = f->slots,
-					 .complete = true,
-					 .schema_version = level,
-					 .capabilities = capabilities,
-					 .held_count = f->count};
-	struct buffer body = BUFFER_INIT(FRAME_MAX);
-
-	memcpy(request.machine_boot, f->machine_boot, sizeof(request.machine_boot));
-	memcpy(request.held, f->held, f->count * sizeof(*f->held));
-	f->mute = f->connected = true;
-	f->attached = false;
-	f->link = ++w->link;
-	world_link(w, f, true);
-	fake_say(w, f, FRAME_ATTACH, attach_request_encode(&request, &body), &body);
-	world_pump(w);
+	w->worker[0].schema_version = level;
+	w->worker[0].lacks = lacks;
+	connect_worker(w, "w1");
 }
 
 static struct worker_table *workers(const struct world *w)
@@ -48,7 +31,7 @@ static void old_worker_is_refused_until_it_is_upgraded(void **state)
 	struct world *w = empty_world(state);
 	const uint32_t commits = w->commits;
 
-	attach_as(w, SCHEMA_OLDEST - 1, EXEC_CAPS_ALWAYS);
+	attach_as(w, SCHEMA_OLDEST - 1, 0);
 	assert_false(w->worker[0].attached);
 	assert_non_null(strstr(w->worker[0].refused, schema_version_release(SCHEMA_OLDEST)));
 	assert_non_null(strstr(w->worker[0].refused, "must be upgraded"));
@@ -57,7 +40,7 @@ static void old_worker_is_refused_until_it_is_upgraded(void **state)
 	submit_job(w, restartable);
 	assert_int_equal(job_state(w, 1), JOB_QUEUED);
 
-	attach_as(w, SCHEMA_OLDEST, EXEC_CAPS_ALWAYS);
+	attach_as(w, SCHEMA_OLDEST, 0);
 	assert_true(w->worker[0].attached);
 	assert_int_equal(job_state(w, 1), JOB_EXECUTING);
 }
@@ -67,7 +50,7 @@ static void refused_worker_keeps_its_job_until_the_lease_ends(void **state)
 	struct world *w = world_with_running_job(state, "w1", restartable);
 
 	disconnect(w, "w1");
-	attach_as(w, SCHEMA_OLDEST - 1, EXEC_CAPS_ALWAYS);
+	attach_as(w, SCHEMA_OLDEST - 1, 0);
 	advance(w, LEASE_US / 2);
 	assert_int_equal(job_state(w, 1), JOB_EXECUTING);
 	assert_int_equal(w->ends, 0);
@@ -82,7 +65,7 @@ static void refused_worker_does_not_hold_the_level(void **state)
 	connect_worker(w, "w1");
 	disconnect(w, "w1");
 	assert_false(worker_table_supports_schema(workers(w), SCHEMA_LATEST, true));
-	attach_as(w, SCHEMA_OLDEST - 1, EXEC_CAPS_ALWAYS);
+	attach_as(w, SCHEMA_OLDEST - 1, 0);
 	assert_true(worker_table_supports_schema(workers(w), SCHEMA_LATEST, true));
 }
 
@@ -92,7 +75,7 @@ static void outdated_keeper_finishes_its_job_and_gets_no_other(void **state)
 	char reason[WORKER_ENTRY_REASON_MAX];
 
 	disconnect(w, "w1");
-	attach_as(w, SCHEMA_OLDEST, EXEC_CAPS_ALWAYS & ~(uint32_t)EXEC_CAP_TMPDIR);
+	attach_as(w, SCHEMA_OLDEST, EXEC_CAP_TMPDIR);
 	assert_int_equal(worker_entry_status(workers(w), w1(w)), WORKER_STATUS_INCOMPATIBLE);
 	assert_non_null(strstr(worker_entry_status_reason(workers(w), w1(w), reason), "keeper"));
 	submit_job(w, restartable);
@@ -102,7 +85,7 @@ static void outdated_keeper_finishes_its_job_and_gets_no_other(void **state)
 	assert_int_equal(job_state(w, 2), JOB_QUEUED);
 
 	disconnect(w, "w1");
-	attach_as(w, SCHEMA_OLDEST, EXEC_CAPS_ALWAYS);
+	attach_as(w, SCHEMA_OLDEST, 0);
 	assert_int_equal(job_state(w, 2), JOB_EXECUTING);
 }
 
