@@ -9,7 +9,7 @@
 
 struct former_state {
 	uint32_t certain_count;  /* this machine's */
-	uint32_t doubtful_count; /* with its machine id only, or from before 0.6.0 */
+	uint32_t doubtful_count; /* with its machine id only, or without a record of its machine */
 	char path
 		[AGENT_DIR_MAX]; /* the newest that is certain, or else the newest that is doubtful */
 };

@@ -74,19 +74,11 @@ void failover_use_key(struct client *c, enum rpc_method method)
 	idempotency_key_generate(clock_wall_us(), random, c->key);
 }
 
-bool failover_drop_refused_key(struct client *c, int code, enum rpc_error_kind kind)
-{
-	if (!c->key[0] || !rpc_response_refuses_key(code, kind))
-		return false;
-	c->key[0] = '\0';
-	return true;
-}
-
-bool failover_may_repeat(enum rpc_method method, bool has_key)
+bool failover_may_repeat(enum rpc_method method)
 {
 	const struct rpc_method_info *info = rpc_method_info((uint8_t)method);
 
-	return info->repeatable || (info->keyed && (has_key || !info->unsafe_without_key));
+	return info->repeatable || info->keyed;
 }
 
 /* Stops at an unknown outcome, unless the request may be repeated. */
@@ -100,18 +92,11 @@ static int repeat_until_answered(struct client *c, struct call *call, struct byt
 		call->may_be_applied = call->may_be_applied || c->outcome_unknown;
 		if (!client_is_retryable(code))
 			return code;
-		if (call->may_be_applied && !failover_may_repeat(call->method, c->key[0]))
+		if (call->may_be_applied && !failover_may_repeat(call->method))
 			return code;
 		if (!failover_wait(c, started_ms))
 			return client_is_interrupted(c) ? EXIT_INTERRUPTED : code;
 	}
-}
-
-static bool is_removal(enum rpc_method method)
-{
-	return method == RPC_SERVICE_REMOVE || method == RPC_CALENDAR_REMOVE ||
-	       method == RPC_GROUP_REMOVE || method == RPC_USER_REMOVE ||
-	       method == RPC_TOKEN_REVOKE;
 }
 
 /* A node reports an unknown outcome even for a request that it forwards to a director that is already
@@ -125,27 +110,6 @@ static int probe_director(struct client *c)
 	return repeat_until_answered(c, &probe, NULL);
 }
 
-static int call_without_key(struct client *c, struct call *call, struct bytes *body)
-{
-	const bool may_repeat = failover_may_repeat(call->method, false);
-	int code = may_repeat && !is_removal(call->method) ? EXIT_OK : probe_director(c);
-
-	call->may_be_applied = false;
-	if (client_is_retryable(code) || code == EXIT_INTERRUPTED)
-		return code;
-	/* Release 0.1.0 lacks the probe, and does not report unknown outcomes. */
-	if (code == EXIT_USAGE && !may_repeat)
-		return client_try(c, call->method, call->node, call->arguments, call->timeout_ms,
-				  body);
-	code = repeat_until_answered(c, call, body);
-	if (call->may_be_applied && is_removal(call->method) &&
-	    c->error_kind == RPC_ERROR_NOT_FOUND)
-		return fail(EXIT_OK,
-			    "it no longer exists; the interrupted request may have removed it (%s)",
-			    c->error);
-	return code;
-}
-
 /* A director looks for the key before it refuses a request, but only once it knows the caller, whose
  * token the first try may have revoked. */
 static bool key_proves_failure(const struct client *c, int code)
@@ -156,13 +120,12 @@ static bool key_proves_failure(const struct client *c, int code)
 
 static int call_director(struct client *c, struct call *call, struct bytes *body)
 {
-	int code = EXIT_OK;
+	int code = failover_may_repeat(call->method) ? EXIT_OK : probe_director(c);
 
+	if (client_is_retryable(code) || code == EXIT_INTERRUPTED)
+		return code;
 	failover_use_key(c, call->method);
-	if (c->key[0])
-		code = repeat_until_answered(c, call, body);
-	if (!c->key[0] || failover_drop_refused_key(c, code, c->error_kind))
-		code = call_without_key(c, call, body);
+	code = repeat_until_answered(c, call, body);
 	const bool is_unknown = code != EXIT_OK && call->may_be_applied &&
 				!rpc_method_info((uint8_t)call->method)->repeatable &&
 				!key_proves_failure(c, code);

@@ -13,11 +13,8 @@
 /* Give the client a new idempotency key if the method takes one, and otherwise none. All tries of one
  * request have the same key. */
 void failover_use_key(struct client *c, enum rpc_method method);
-/* Call after a try. If the cluster may be too old for the client's key, drop it and return true: no
- * try has taken effect, and the next follows at once. */
-bool failover_drop_refused_key(struct client *c, int code, enum rpc_error_kind kind);
-/* Whether a request whose outcome is unknown may be sent again. */
-bool failover_may_repeat(enum rpc_method method, bool has_key);
+/* Whether a request whose outcome is unknown may be sent again, with its key if it takes one. */
+bool failover_may_repeat(enum rpc_method method);
 
 /* Print `reason` as what the command waits for, unless this outage has been reported. */
 void failover_report(struct client *c, struct bytes reason);

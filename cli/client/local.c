@@ -23,12 +23,12 @@
 #include "core/os/fd.h"
 #include "core/os/process.h"
 #include "core/proto/frame_types.h"
-#include "sched/proto/released_texts.h"
 
 #define READ_CHUNK              65536u
 #define SEND_BATCH_MAX          65536u /* flush once this many bytes are queued */
 #define REMOTE_START_TIMEOUT_MS 60000  /* longer than trying every address takes */
-#define LINKS_FOLLOWED_MAX      40u    /* as in the kernel */
+#define RELEASE_TIMEOUT_MS      5000
+#define LINKS_FOLLOWED_MAX      40u /* as in the kernel */
 #define SHOWN_PATH_MAX          256
 #define HTTPS_PROGRAM           "witan-fetch"
 
@@ -62,6 +62,7 @@ static void init_buffers(struct client *c)
 	buffer_init(&c->in, FRAME_MAX + READ_CHUNK);
 	frame_reader_init(&c->frames);
 	c->in_consumed = 0;
+	c->release = (struct release_check){0};
 }
 
 /* Replaces the path of a symbolic link with that of its target, if that fits. */
@@ -326,6 +327,39 @@ static bool queue_request(struct client *c, const struct rpc_request *request)
 	return true;
 }
 
+static int await_response(struct client *c, uint64_t sent_id, int timeout_ms, struct bytes *body);
+
+/* See release_check.h. Returns false, with `error` and `error_code` set, if the node does not answer. */
+static bool check_release(struct client *c, struct rpc_request *request)
+{
+	const struct rpc_request status = {.method = RPC_STATUS, .typed_cells = true};
+	struct release_check *check = &c->release;
+
+	if (check->request_id == 0) {
+		const bool is_queued = queue_request(c, &status);
+
+		must(is_queued);
+		check->request_id = c->next_request_id++;
+	}
+	if (release_check_exempts(request->method)) {
+		check->exempt_id = c->next_request_id;
+		return true;
+	}
+	if (release_check_delays(check, request->method)) {
+		check->is_awaited = true;
+		const int code = await_response(c, check->request_id, RELEASE_TIMEOUT_MS, NULL);
+
+		check->is_awaited = false;
+		if (!check->is_answered) {
+			c->error_code = code;
+			return false;
+		}
+	}
+	if (check->refusal[0]) /* this has no effect, and its response becomes the error */
+		*request = status;
+	return true;
+}
+
 uint64_t client_send(struct client *c, enum rpc_method method, struct id node,
 		     struct bytes arguments)
 {
@@ -338,6 +372,8 @@ uint64_t client_send(struct client *c, enum rpc_method method, struct id node,
 		return 0;
 	if (c->fd < 0 || (c->out.len >= SEND_BATCH_MAX && !client_flush(c)))
 		return 0;
+	if (!c->remote && !check_release(c, &request))
+		return 0;
 	if (rpc_method_info(request.method)->keyed)
 		memcpy(request.key, c->key, sizeof(request.key));
 	if (queue_request(c, &request))
@@ -345,15 +381,6 @@ uint64_t client_send(struct client *c, enum rpc_method method, struct id node,
 	c->error_code = EXIT_USAGE;
 	snprintf(c->error, sizeof(c->error), "the request is too large");
 	return 0;
-}
-
-static void complete_error(struct rpc_response *response)
-{
-	response->kind = released_error_kind(response);
-	if (response->kind == RPC_ERROR_UNSUPPORTED)
-		response->error = bytes_str(
-			"a node runs an older version that does not support this request; "
-			"upgrade the cluster (`witan members -o wide` shows the versions)");
 }
 
 /* Decode the next response from data that has already been read. */
@@ -384,8 +411,8 @@ static bool next_buffered_response(struct client *c, uint64_t *request_id,
 			c->error_code = response->code;
 			return false;
 		}
-		if (response->code != EXIT_OK)
-			complete_error(response);
+		if (release_check_take(&c->release, frame.request_id, response))
+			continue;
 		if (c->poller && c->poller->take(c->poller->context, frame.request_id, response))
 			continue;
 		*request_id = frame.request_id;

@@ -7,6 +7,7 @@
 #include <stdint.h>
 
 #include "cli/base/retry.h"
+#include "cli/client/release_check.h"
 #include "core/base/limits.h"
 #include "core/config/config.h"
 #include "core/proto/rpc.h"
@@ -64,6 +65,7 @@ struct client {
 	bool was_connected;
 	enum client_wait wait;
 	struct client_outage outage;
+	struct release_check release; /* of the local node */
 	/* Optional. Once the flag is set, client_call() returns EXIT_INTERRUPTED. */
 	volatile sig_atomic_t *interrupted;
 	const struct client_poller *poller; /* optional */
@@ -117,7 +119,7 @@ MUST_USE int client_call(struct client *c, enum rpc_method method, struct id nod
 MUST_USE int client_call_or_fail(struct client *c, enum rpc_method method, struct bytes arguments,
 				 struct bytes *body);
 
-/* Whether the call that has just returned `code` was refused by a node that may be too old for it. */
+/* Whether the call that has just returned `code` was refused by a node that does not know it. */
 static inline bool client_is_unsupported(const struct client *c, int code)
 {
 	return code == EXIT_USAGE && c->error_kind == RPC_ERROR_UNSUPPORTED;

@@ -37,60 +37,15 @@ static int request_page(struct pages *pages, struct client *c, struct bytes *bod
 	return code;
 }
 
-static bool older_directors_cut(enum rpc_method method)
-{
-	return method == RPC_JOBS || method == RPC_WORKERS || method == RPC_PLAN ||
-	       method == RPC_JOB_EXPLAIN || method == RPC_GROUP;
-}
-
-static void filter_by_uid(struct table *page, uint32_t uid)
-{
-	const size_t width = page->column_count;
-	uint32_t kept = 0;
-
-	for (uint32_t row = 0; row < page->row_count; row++) {
-		const struct listing_cell cell = table_get(page, row, "UID");
-
-		if (cell.kind == CELL_U64 && cell.number == uid)
-			memmove(&page->cells[kept++ * width], &page->cells[row * width],
-				width * sizeof(cell));
-	}
-	page->row_count = kept;
-}
-
-/* The node ignored the query. Only the filter by uid can be applied here instead. */
-static int accept_unpaged(struct pages *pages, struct client *c, struct table *page)
-{
-	struct listing_query rest = pages->query;
-
-	if (rest.has_uid)
-		rest.user[0] = '\0';
-	if (rest.cursor[0])
-		return client_fail(c, EXIT_ERROR, PAGES_OLD_DIRECTOR_CUT);
-	if (listing_query_has_filter(&rest))
-		return client_fail(c, EXIT_ERROR,
-				   "cannot filter the listing: the director runs an older "
-				   "version; upgrade it");
-	pages->cut = older_directors_cut(pages->method) && page->row_count >= JOB_LISTING_ROWS_MAX;
-	if (rest.has_uid)
-		filter_by_uid(page, rest.uid);
-	return EXIT_OK;
-}
-
 int pages_next(struct pages *pages, struct client *c, struct table *page)
 {
 	struct bytes body;
-	int code = request_page(pages, c, &body);
+	const int code = request_page(pages, c, &body);
 
 	if (code != EXIT_OK)
 		return code;
 	if (table_decode(body, page) != OK)
 		return client_fail(c, EXIT_ERROR, "cannot decode the listing that the node sent");
-	code = page->paged ? EXIT_OK : accept_unpaged(pages, c, page);
-	if (code != EXIT_OK) {
-		table_fini(page);
-		return code;
-	}
 	if (pages->member_filter)
 		member_filter_apply(pages->member_filter, page);
 	snprintf(pages->query.cursor, sizeof(pages->query.cursor), "%.*s", BYTES_ARG(page->next));
@@ -98,8 +53,7 @@ int pages_next(struct pages *pages, struct client *c, struct table *page)
 	pages->history_start_us = max_u64(pages->history_start_us, page->history_start_us);
 	const uint32_t wanted = pages->max_rows - pages->row_count;
 	if (pages->max_rows && page->row_count >= wanted) {
-		pages->has_more = !pages->done || pages->cut || page->row_count > wanted;
-		pages->cut = false;
+		pages->has_more = !pages->done || page->row_count > wanted;
 		pages->done = true;
 		page->row_count = wanted;
 	}

@@ -6,10 +6,6 @@
 #include "core/proto/listing_query.h"
 #include "sched/api/member_filter.h"
 
-#define PAGES_OLD_DIRECTOR_CUT                                                                     \
-	"the listing is incomplete: the director runs an older version that lists at most 1000 "   \
-	"rows; upgrade it"
-
 /* The caller sets the first group of fields and leaves the rest zero. */
 struct pages {
 	enum rpc_method method;
@@ -22,7 +18,6 @@ struct pages {
 	uint32_t row_count;
 	bool done;
 	bool has_more;             /* stopped at max_rows before the end */
-	bool cut;                  /* an older director may have left out rows */
 	uint64_t history_start_us; /* as in struct listing_cursor */
 };
 

@@ -65,20 +65,16 @@ static void give_up_item(struct window *w, struct slot *slot, struct rpc_respons
 	w->finished++;
 }
 
-static bool may_repeat(const struct window *w, const struct slot *slot)
+static bool may_repeat(const struct window *w)
 {
-	return w->pipeline->is_idempotent || failover_may_repeat(w->pipeline->method, slot->key[0]);
+	return w->pipeline->is_idempotent || failover_may_repeat(w->pipeline->method);
 }
 
 static void handle_response(struct window *w, struct slot *slot,
 			    const struct rpc_response *response)
 {
 	slot->request_id = 0;
-	if (slot->key[0] && rpc_response_refuses_key(response->code, response->kind)) {
-		slot->key[0] = '\0';
-		return;
-	}
-	if (!may_repeat(w, slot) && client_outcome_is_unknown(response->code, response->kind)) {
+	if (!may_repeat(w) && client_outcome_is_unknown(response->code, response->kind)) {
 		give_up_item(w, slot, *response);
 		return;
 	}
@@ -101,7 +97,7 @@ static void handle_lost_connection(struct window *w, struct slot *slot)
 	const struct rpc_response lost = {.code = EXIT_UNAVAILABLE,
 					  .error = bytes_str(w->client->error)};
 
-	if (slot->request_id && !may_repeat(w, slot))
+	if (slot->request_id && !may_repeat(w))
 		give_up_item(w, slot, lost);
 	slot->request_id = 0;
 }

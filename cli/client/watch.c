@@ -16,8 +16,7 @@
 
 struct listing_watch {
 	struct pages request;
-	struct pages result; /* of the latest fetch */
-	bool cut_reported;
+	struct pages result;        /* of the latest fetch */
 	struct buffer responses[2]; /* double buffer; `previous` borrows from one */
 	struct table previous;
 	uint32_t next_slot; /* the buffer to overwrite next */
@@ -86,16 +85,13 @@ static int on_listing(void *context, struct bytes body)
 	enum err err = buffer_append(latest, body);
 	if (err != OK || table_decode(buffer_bytes(latest), &current) != OK)
 		return fail_bad_response();
-	if (w->result.cut && !w->cut_reported)
-		fputs("witan: " PAGES_OLD_DIRECTOR_CUT "\n", stderr);
-	w->cut_reported = w->result.cut;
 	if (!w->full_screen)
 		table_diff(&w->previous, &current,
 			   w->format != FORMAT_TABLE && w->format != FORMAT_NAME, print_change, w);
 	else if (w->drawer)
-		draw_view(w->drawer, &current, w->result.has_more || w->result.cut);
+		draw_view(w->drawer, &current, w->result.has_more);
 	else if (!bytes_equal(buffer_bytes(latest), buffer_bytes(previous)))
-		draw(&current, w->format, w->result.has_more || w->result.cut);
+		draw(&current, w->format, w->result.has_more);
 	table_fini(&w->previous);
 	w->previous = current;
 	w->next_slot = !w->next_slot;

@@ -6,7 +6,6 @@
 #include <sys/socket.h>
 
 #include "cli/base/agent_dir.h"
-#include "cli/base/retry.h"
 #include "cli/base/settings.h"
 #include "cli/cmd/commands.h"
 #include "cli/cmd/common.h"
@@ -20,7 +19,6 @@
 #include "sched/api/problem_listing.h"
 
 #define RELOAD_TIMEOUT_MS 10000
-#define REFUSAL_WAIT_MS   6000
 
 static int validate(const struct config *config)
 {
@@ -75,17 +73,13 @@ static enum file_verdict ask_about_file(struct client *client, char detail[PROBL
 }
 
 /* The node may read another file than this command, or read it as another user. It handles a signal
- * by the end of the next turn of its loop, and each response takes a turn, so the third is current.
- * A node of 0.5.0 takes seconds to withdraw an earlier refusal, so that counts only if it stays. */
-static int check_reload(struct client *client, enum file_verdict earlier, int refusal_code)
+ * by the end of the next turn of its loop, and each response takes a turn, so the third is current. */
+static int check_reload(struct client *client, int refusal_code)
 {
-	struct retry retry = retry_pausing_for(RETRY_PROGRESS, REFUSAL_WAIT_MS);
-	enum file_verdict verdict = earlier;
+	enum file_verdict verdict = FILE_ACCEPTED;
 	char detail[PROBLEM_TEXT_MAX] = "";
 
 	for (int turn = 0; turn < 3 && verdict != FILE_NOT_ANSWERED; turn++)
-		verdict = ask_about_file(client, detail);
-	while (verdict == FILE_REFUSED && earlier == FILE_REFUSED && retry_wait(&retry))
 		verdict = ask_about_file(client, detail);
 	if (verdict == FILE_REFUSED)
 		return fail(refusal_code, "%sthe node keeps its previous settings; %s",
@@ -102,7 +96,6 @@ static int reload(struct command_context *ctx, int refusal_code)
 {
 	struct ucred peer = {.pid = 0};
 	socklen_t len = sizeof(peer);
-	char detail[PROBLEM_TEXT_MAX];
 	int code = validate(ctx->config);
 
 	if (code == EXIT_OK)
@@ -111,12 +104,10 @@ static int reload(struct command_context *ctx, int refusal_code)
 		return code;
 	if (getsockopt(ctx->client->fd, SOL_SOCKET, SO_PEERCRED, &peer, &len) < 0 || peer.pid <= 0)
 		return fail(EXIT_ERROR, "the node runs in another container: reload it there");
-	const enum file_verdict earlier = ask_about_file(ctx->client, detail);
-
 	if (kill(peer.pid, SIGHUP) < 0)
 		return fail(EXIT_DENIED, "only root and the node's own user may reload it: %s",
 			    strerror(errno));
-	return check_reload(ctx->client, earlier, refusal_code);
+	return check_reload(ctx->client, refusal_code);
 }
 
 static int run_reload(struct command_context *ctx)

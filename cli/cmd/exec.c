@@ -154,7 +154,7 @@ static void encode_plan_again(struct exec *exec)
 	must_ok(submit_request_encode(&exec->submission, &exec->plan_request));
 }
 
-/* An older director has no limits. Any other failure shows in the next request. */
+/* A failure shows in the next request. */
 static void limit_priority(struct exec *exec)
 {
 	const struct limits_request request = {.for_caller = true};
@@ -174,35 +174,19 @@ static void limit_priority(struct exec *exec)
 	}
 }
 
-static int request_plan(struct exec *exec, struct bytes *body)
-{
-	const int code = client_call(exec->client, RPC_PLAN, id_none,
-				     buffer_bytes(&exec->plan_request), REQUEST_TIMEOUT_MS, body);
-
-	if (code == EXIT_OK)
-		return code;
-	if (code != EXIT_USAGE)
-		return fail(code, "%s", exec->client->error);
-	/* The attribute is refused until the cluster's upgrade is complete. */
-	exec->submission.spec.is_exec = false;
-	encode_plan_again(exec);
-	return client_call_or_fail(exec->client, RPC_PLAN, buffer_bytes(&exec->plan_request), body);
-}
-
 static int select_workers(struct exec *exec)
 {
 	struct bytes body;
 	AUTO_TABLE table = {0};
 
 	limit_priority(exec);
-	const int code = request_plan(exec, &body);
+	const int code = client_call_or_fail(exec->client, RPC_PLAN,
+					     buffer_bytes(&exec->plan_request), &body);
 
 	if (code != EXIT_OK)
 		return code;
 	if (table_decode(body, &table) != OK)
 		return fail_bad_response();
-	if (table.row_count && !table_has_column(&table, worker_columns[CANDIDATE_FITS].name))
-		return fail(EXIT_ERROR, "the director is too old for `witan exec`; upgrade it");
 	if (table.row_count >= JOB_LISTING_ROWS_MAX &&
 	    matches_constraints(&table, table.row_count - 1)) {
 		return fail(EXIT_USAGE,

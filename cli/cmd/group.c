@@ -27,11 +27,8 @@ static struct bytes encode_name(const struct command_context *ctx)
 static int fetch_group(struct command_context *ctx, struct bytes *body)
 {
 	struct pages pages = {.method = RPC_GROUP, .arguments = encode_name(ctx)};
-	const int code = pages_read_all(&pages, ctx->client, body);
 
-	if (pages.cut)
-		fputs("witan: " PAGES_OLD_DIRECTOR_CUT "\n", stderr);
-	return code;
+	return pages_read_all(&pages, ctx->client, body);
 }
 
 static int run_show(struct command_context *ctx)

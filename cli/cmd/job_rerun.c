@@ -163,15 +163,9 @@ static int check_job(const struct command_line *line, const struct job_facts *jo
 static int send_rerun(struct client *c, const struct job_rerun_request *request)
 {
 	const bool has_limits = rerun_limits_any(&request->limits);
-	const int code =
-		set_warning_call(c, has_limits ? RPC_JOB_RERUN_LIMITS : RPC_JOB_RERUN,
-				 request->prefix, ARGUMENTS(job_rerun_request_encode, request));
 
-	if (has_limits && client_is_unsupported(c, code))
-		return fail(code, "a rerun with new limits needs every node to run 0.6.0 or later");
-	if (!has_limits && code == EXIT_USAGE)
-		return fail(code, "a rerun needs every node to run 0.5.0 or later");
-	return code;
+	return set_warning_call(c, has_limits ? RPC_JOB_RERUN_LIMITS : RPC_JOB_RERUN,
+				request->prefix, ARGUMENTS(job_rerun_request_encode, request));
 }
 
 static int retry_with_upload(const struct command_line *line, struct client *c, struct id job,

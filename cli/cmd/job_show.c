@@ -45,7 +45,7 @@ static int print_array_usage(struct command_context *ctx, struct id array)
 	const int code = pages_read_all(&pages, ctx->client, &listing);
 
 	if (code != EXIT_OK)
-		return code == EXIT_USAGE ? EXIT_OK : fail(code, "%s", ctx->client->error);
+		return fail(code, "%s", ctx->client->error);
 	putchar('\n');
 	return render_listing(listing, ctx->format, false);
 }

@@ -63,7 +63,7 @@ static int show_unfiltered(struct command_context *ctx, struct pages *pages)
 
 	if (code != EXIT_OK)
 		return fail(code, "%s", ctx->client->error);
-	const bool is_partial = first.has_more || first.cut;
+	const bool is_partial = first.has_more;
 
 	if (is_partial &&
 	    (!output_format_is_table(ctx->format) || option_is_set(ctx->line, "--failed")))

@@ -20,10 +20,6 @@ static int call_and_print(struct command_context *ctx, enum rpc_method method,
 	code = client_call(ctx->client, method, id_none, arguments, TIMEOUT_MS, &body);
 	if (code == EXIT_OK)
 		return render_listing(body, ctx->format, false);
-	if (client_is_unsupported(ctx->client, code))
-		return fail(EXIT_ERROR,
-			    "the running node is too old for `witan label`; upgrade and "
-			    "restart it, or use `witan config set --labels=...`");
 	const bool may_have_changed =
 		method == RPC_LABELS_CHANGE && (code == EXIT_TIMEOUT || code == EXIT_UNAVAILABLE);
 	return fail(code, "%s%s", ctx->client->error,

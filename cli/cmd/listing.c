@@ -153,12 +153,10 @@ static int print_table(struct command_context *ctx, struct pages *pages, uint32_
 
 	if (code != EXIT_OK)
 		return fail(code, "%s", ctx->client->error);
-	code = command_print_listing(
-		ctx, (struct printed_listing){pages->method, listing, header_columns,
-					      .is_cut = pages->has_more || pages->cut});
+	code = command_print_listing(ctx, (struct printed_listing){pages->method, listing,
+								   header_columns,
+								   .is_cut = pages->has_more});
 	(void)fflush(stdout);
-	if (pages->cut)
-		fputs("witan: " PAGES_OLD_DIRECTOR_CUT "\n", stderr);
 	if (pages->has_more)
 		fprintf(stderr, "witan: the table stops at row %u; --limit 0 shows all\n",
 			pages->row_count);
@@ -177,11 +175,11 @@ static int print_stream(struct command_context *ctx, struct pages *pages)
 		if (code != EXIT_OK)
 			return fail(code, "%s", ctx->client->error);
 		if (ctx->format == FORMAT_JSON)
-			render_json_part(&page, printed, pages->done && !pages->cut);
+			render_json_part(&page, printed, pages->done);
 		else
 			render_table(&page, ctx->format, false);
 	}
-	return pages->cut ? fail(EXIT_ERROR, PAGES_OLD_DIRECTOR_CUT) : EXIT_OK;
+	return EXIT_OK;
 }
 
 struct watched_view {

@@ -119,13 +119,11 @@ static int request_removal(struct client *c, struct worker_admin_request request
 	while (repeats) {
 		const int64_t started_ms = monotonic_ms();
 
-		if (id_is_none(node) && node_results_check_removal(c, &request, &node) != EXIT_OK)
-			return client_fail(c, EXIT_ERROR, "the node was not removed");
+		if (id_is_none(node))
+			node_results_check_removal(c, &request, &node);
 		if (!id_is_none(node))
 			snprintf(request.node, sizeof(request.node), "%s", id_text(node).s);
 		code = call_worker_admin(c, &request, response);
-		if (failover_drop_refused_key(c, code, c->error_kind))
-			code = call_worker_admin(c, &request, response);
 		if (!client_is_retryable(code) || !c->was_connected)
 			break;
 		may_be_applied = may_be_applied || c->outcome_unknown;
@@ -170,7 +168,7 @@ static int remove_node(struct client *c, const struct worker_admin_request *requ
 	if (request->force && text_has_prefix(request->node, UNLISTED_MEMBER_PREFIX))
 		fail(EXIT_OK, "warning: the removal was sent without checking the id; see whether "
 			      "`witan members` on the other nodes still lists it");
-	/* The released migration procedure relies on the exit code 0. */
+	/* The documented migration procedure relies on the exit code 0. */
 	if (response.removal_is_pending)
 		fail(EXIT_OK,
 		     "warning: the removal of %s is pending, because there is no quorum. The last "
@@ -217,11 +215,6 @@ static int run_worker_action(struct command_context *ctx)
 	}
 	if (code != EXIT_OK)
 		return fail(code, "%s", ctx->client->error);
-	if (request.reason[0] != '\0' && !worker.has_reason)
-		fail(EXIT_OK,
-		     "warning: %s is out of service, but the reason was not stored: that needs a "
-		     "newer version on every node",
-		     request.node);
 	if (action == WORKER_ACTION_ENABLE && worker.is_rebooting)
 		fail(EXIT_OK,
 		     "warning: %s takes no jobs until it has rebooted: see `witan node reboots`, "

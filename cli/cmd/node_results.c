@@ -16,7 +16,7 @@
 
 #define REQUEST_TIMEOUT_MS 5000
 #define NAMED_JOBS_MAX     10u /* in a warning */
-/* For a node to learn that it is draining. An older one never moves results. */
+/* For a node to learn that it is draining. */
 #define MOVE_START_US (2 * MOVE_REMINDER_US)
 /* With --force, past the deadline: results that the last jobs saved usually move in this time. */
 #define FORCED_WAIT_US UINT64_C(3000000)
@@ -92,35 +92,17 @@ static int report_results(const struct held_results *results, const char *advice
 	return code;
 }
 
-/* An older director cannot tell which results were fetched. */
-static int report_recorded(const struct held_results *results, const char *advice)
-{
-	const size_t count = held_results_count(results);
-	const int code = advice ? EXIT_ERROR : EXIT_OK;
-
-	if (results->is_moving || count == 0)
-		return report_results(results, advice);
-	fail(code,
-	     "%s%zu job result(s) were saved on %s; any that were not fetched exist only there%s",
-	     advice ? "" : "warning: ", count, results->name,
-	     advice ? ". Add --force to go on anyway" : "");
-	print_jobs(results);
-	return code;
-}
-
-int node_results_check_removal(struct client *c, const struct worker_admin_request *removal,
-			       struct id *node)
+void node_results_check_removal(struct client *c, const struct worker_admin_request *removal,
+				struct id *node)
 {
 	const struct bytes arguments = ARGUMENTS(worker_admin_request_encode, removal);
 	struct held_results results;
 
 	if (call(c, RPC_WORKER_RESULTS, id_none, arguments, &results) != EXIT_OK)
-		return EXIT_OK;
+		return;
 	*node = results.worker;
 	if (removal->force)
-		return report_recorded(&results, NULL);
-	/* A newer director refuses the removal itself. */
-	return results.is_moving ? EXIT_OK : report_recorded(&results, "");
+		(void)report_results(&results, NULL);
 }
 
 /* Returns at once if the worker cannot be asked. Hooks have a timeout. */
@@ -178,7 +160,7 @@ static int check_drain(struct client *c, const char *node, uint64_t end_us, bool
 	if (code == EXIT_OK)
 		code = call_director(c, node, &results);
 	if (code == EXIT_OK)
-		return report_recorded(&results, must_be_empty ? DOWN_ADVICE : NULL);
+		return report_results(&results, must_be_empty ? DOWN_ADVICE : NULL);
 	if (!must_be_empty)
 		return EXIT_OK;
 	return fail(code, "%s has no jobs, but cannot check its results: %s", node, c->error);
@@ -281,7 +263,6 @@ int node_results_follow_leave(struct client *c, struct id node, bool force)
 		return EXIT_OK; /* it had nothing to wait for */
 	if (results.leave == LEAVE_STATE_WAITING)
 		return fail(EXIT_ERROR, "%s exited before it had left; see its log", results.name);
-	/* An older node leaves in any case, and lists what it still holds. */
 	return report_results(&results,
 			      force ? NULL : "The node has left. Start it to fetch them.");
 }

@@ -8,9 +8,9 @@
  * report. `node` is a name or id prefix. */
 void node_results_warn(struct client *c, const char *node);
 /* Set `node` to the one that would be removed, if the director answers. Warns of the results that a
- * forced removal loses, and fails in place of a director that is too old to refuse. */
-int node_results_check_removal(struct client *c, const struct worker_admin_request *removal,
-			       struct id *node);
+ * forced removal loses. */
+void node_results_check_removal(struct client *c, const struct worker_admin_request *removal,
+				struct id *node);
 /* `consequence` follows the warning. */
 void node_results_warn_local(struct client *c, const char *consequence);
 /* Wait until the draining node has moved what it can, until about `deadline_us` on the monotonic

@@ -79,9 +79,6 @@ static int fetch_coordinate(struct client *c, struct endpoint *endpoint)
 	int code = client_call(c, RPC_COORDINATE, endpoint->id, RPC_NO_ARGUMENTS,
 			       REQUEST_TIMEOUT_MS, &body);
 
-	if (client_is_unsupported(c, code))
-		return fail(code, "%s runs an older version without network coordinates",
-			    endpoint->name);
 	if (code != EXIT_OK)
 		return fail(code, "cannot get the coordinates of %s: %s", endpoint->name, c->error);
 	return coordinate_response_decode(body, &endpoint->coordinate) == OK ? EXIT_OK

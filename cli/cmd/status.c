@@ -96,13 +96,11 @@ static void print_with_problems(struct command_context *ctx, const struct table 
 	const bool is_scheduler =
 		bytes_equal(read_cell(status, STATUS_ROLE).text, BYTES(ROLE_TEXT_SCHEDULER));
 	AUTO_PROBLEMS problems = {0};
-	const struct problem_reading reading =
-		problem_reader_read(ctx->client, is_scheduler, ROLE_TIMEOUT_MS, &problems);
+
+	(void)problem_reader_read(ctx->client, is_scheduler, ROLE_TIMEOUT_MS, &problems);
 
 	if (command_screen(ctx)) {
 		print_view(ctx, status, &problems);
-	} else if (reading.node_is_old) {
-		render_table(status, ctx->format, true);
 	} else if (output_format_is_table(ctx->format)) {
 		render_table(status, ctx->format, true);
 		problem_text_print(&problems);
@@ -144,8 +142,6 @@ static int check_ready(const struct table *status)
 	const struct bytes detail = read_cell(status, STATUS_SELF_TEST_DETAIL).text;
 	const struct bytes problem = read_cell(status, STATUS_HEALTH_PROBLEM).text;
 
-	if (ready.kind != CELL_BOOL)
-		return fail(EXIT_ERROR, "the running node is too old for --ready; restart it");
 	if (ready.number) {
 		puts("ready");
 		return EXIT_OK;

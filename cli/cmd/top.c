@@ -95,8 +95,6 @@ static int refresh(struct top *top)
 		else
 			code = client_call(top->client, methods[i], node, pages.arguments,
 					   RESPONSE_TIMEOUT_MS, &body);
-		if (pages.cut)
-			snprintf(top->error, sizeof(top->error), "%s", PAGES_OLD_DIRECTOR_CUT);
 		if (code != EXIT_OK)
 			break;
 		buffer_clear(&top->listings[i]);

@@ -155,10 +155,7 @@ static int64_t deliver_serf_and_user(struct watch *w)
 	const int code =
 		client_call(c, RPC_EVENT_TAKE, id_none, RPC_NO_ARGUMENTS, AGENT_TIMEOUT_MS, &body);
 
-	if (client_is_unsupported(c, code))
-		w->code = fail(EXIT_ERROR,
-			       "the agent is too old for --serf-events; upgrade and restart it");
-	else if (code != EXIT_OK && code != EXIT_INTERRUPTED && !client_is_retryable(code))
+	if (code != EXIT_OK && code != EXIT_INTERRUPTED && !client_is_retryable(code))
 		w->code = fail(code, "%s", c->error);
 	const int64_t due_ms = deliver_serf(w);
 

@@ -184,8 +184,7 @@ void doctor_check_cluster(struct doctor *d)
 
 	if (d->node_responds) {
 		has_schedulers_list =
-			problem_reader_read(&d->client, d->is_scheduler, DOCTOR_TIMEOUT_MS, &known)
-				.has_cluster;
+			problem_reader_read(&d->client, d->is_scheduler, DOCTOR_TIMEOUT_MS, &known);
 		if (doctor_request(d, RPC_DIRECTOR_STATUS, &status) != EXIT_OK)
 			status = (struct bytes){0};
 	} else if (status.len == 0) {

@@ -80,7 +80,7 @@ bool doctor_check_launcher(struct doctor *d, struct bytes status);
 /* Report the result of the local node's self-test, from its RPC_STATUS listing. */
 void doctor_check_self_test(struct doctor *d, struct bytes status);
 /* Check the limits and the shared memory of jobs, on a node that runs them. `job_rlimits` is
- * its STATUS_JOB_RLIMITS, which is empty for an older node. */
+ * its STATUS_JOB_RLIMITS. */
 void doctor_check_host(struct doctor *d, const char *job_rlimits, bool has_old_keeper,
 		       bool is_isolated);
 /* Report the calendar entries and waiting jobs that lack a Unix account. */

@@ -73,7 +73,7 @@ void doctor_check_self_test(struct doctor *d, struct bytes status)
 
 	if (!row_text(status, 0, status_columns[STATUS_SELF_TEST].name, result, sizeof(result)) ||
 	    result[0] == '\0')
-		return; /* an older node, or one that runs no jobs */
+		return; /* the node runs no jobs */
 	(void)row_text(status, 0, status_columns[STATUS_SELF_TEST_DETAIL].name, detail,
 		       sizeof(detail));
 	(void)row_text(status, 0, status_columns[STATUS_LIMITS].name, limits, sizeof(limits));

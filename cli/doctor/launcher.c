@@ -5,7 +5,7 @@
 #include "cli/doctor/internal.h"
 #include "cli/format/listing_reader.h"
 #include "core/proto/node_columns.h"
-#include "sched/api/column_compat.h"
+#include "sched/api/launcher_accounts.h"
 #include "sched/proto/messages/self_test.h"
 
 static void check_setting(struct doctor *d, const char *check, bool wanted, bool works,
@@ -34,7 +34,7 @@ bool doctor_check_launcher(struct doctor *d, struct bytes status)
 	(void)row_text(status, 0, status_columns[STATUS_RUNS_AS].name, runs_as, sizeof(runs_as));
 	(void)row_text(status, 0, status_columns[STATUS_LAUNCHER_PROBLEM].name, problem,
 		       sizeof(problem));
-	const struct launcher_accounts accounts = column_compat_accounts(bytes_str(runs_as));
+	const struct launcher_accounts accounts = launcher_accounts_parse(bytes_str(runs_as));
 
 	check_setting(d, "accounts", wants_accounts, accounts.submitter, problem,
 		      "jobs run as their submitters");

@@ -22,8 +22,7 @@
 #define PROBE_INTERVAL_MS  200
 #define PROBE_COUNT        4
 
-/* Return whether the node received a probe. If its response is unusable, mark UDP as unchecked. An
- * older node without RPC_UDP_CHECK responds with EXIT_USAGE. */
+/* Return whether the node received a probe. If its response is unusable, mark UDP as unchecked. */
 static bool decode_received(int code, struct bytes body, const char *node_label, const char *error,
 			    struct port_check *result)
 {
@@ -34,7 +33,7 @@ static bool decode_received(int code, struct bytes body, const char *node_label,
 	result->udp_checked = false;
 	if (!result->error[0])
 		snprintf(result->error, sizeof(result->error), "%s cannot run the check: %.100s",
-			 node_label, code == EXIT_USAGE ? "its version is too old" : error);
+			 node_label, error);
 	return false;
 }
 

@@ -1,5 +1,5 @@
 /* Reads the director's listing of the workers, which is current even where the list of problems has
- * a gap: under an older director, or on a scheduler that a worker cannot reach. */
+ * a gap, as on a scheduler that a worker cannot reach. */
 #include "cli/doctor/internal.h"
 #include "cli/format/worker_row.h"
 #include "core/proto/status_values.h"

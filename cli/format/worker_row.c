@@ -1,7 +1,6 @@
 /* Decodes the cells of a worker's row. */
 #include "cli/format/worker_row.h"
-
-#include "sched/api/column_compat.h"
+#include "sched/api/launcher_accounts.h"
 
 bool worker_row_has_status(const struct table *table, uint32_t row, enum worker_status status)
 {
@@ -21,7 +20,7 @@ bool worker_rows_run_as_submitter(const struct table *table)
 		const struct listing_cell cell =
 			column_read(table, row, &worker_columns[WORKER_RUNS_AS]);
 
-		if (column_compat_accounts(cell.text).submitter)
+		if (launcher_accounts_parse(cell.text).submitter)
 			return true;
 	}
 	return false;

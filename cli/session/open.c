@@ -94,9 +94,7 @@ int session_open(struct client *c, const char *job, const char *step,
 		if (code == EXIT_OK)
 			return code;
 	} while (may_appear && retry_wait(&retry));
-	return fail(code, "%s%s", c->error,
-		    client_is_unsupported(c, code) ? "; sessions need all nodes to run this version"
-						   : "");
+	return fail(code, "%s", c->error);
 }
 
 int session_await_job(struct client *c, struct id job, struct session_address *address, bool *ended)

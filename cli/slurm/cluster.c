@@ -135,8 +135,7 @@ static struct rpc_response try_once(enum rpc_method method, struct bytes argumen
  * and resume, which are idempotent, and abort, after which a job of one step cannot run again. */
 static bool may_repeat(enum rpc_method method)
 {
-	return method == RPC_SUBMIT || method == RPC_JOB_ACTION ||
-	       failover_may_repeat(method, slurm_client()->key[0]);
+	return method == RPC_SUBMIT || method == RPC_JOB_ACTION || failover_may_repeat(method);
 }
 
 static struct rpc_response repeat(enum rpc_method method, struct bytes arguments, int timeout_ms)
@@ -150,8 +149,6 @@ static struct rpc_response repeat(enum rpc_method method, struct bytes arguments
 		const bool is_refused = response.code == EXIT_NO_DIRECTOR &&
 					response.kind != RPC_ERROR_OUTCOME_UNKNOWN;
 
-		if (failover_drop_refused_key(slurm_client(), response.code, response.kind))
-			continue;
 		if (!client_is_retryable(response.code) || (!may_repeat(method) && !is_refused))
 			return response;
 		if (!retry_wait(&retry))
@@ -216,8 +213,6 @@ void slurm_read_pages(const struct pages *request, struct table *out)
 		code = ensure_connected(c);
 		if (code == EXIT_OK)
 			code = pages_read_all(&pages, c, &listing);
-		if (pages.cut)
-			exit(slurm_fail(PAGES_OLD_DIRECTOR_CUT));
 	} while (client_is_retryable(code) && retry_wait(&retry));
 	if (code != EXIT_OK)
 		slurm_exit_after(&(struct rpc_response){.code = (uint8_t)code,

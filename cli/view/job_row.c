@@ -103,7 +103,7 @@ void job_row_add_run_time(struct view_row row, struct view_text *out)
 
 static void add_elements(struct job_counts *counts, struct view_row row)
 {
-	/* An older director does not count the cancelled ones apart. */
+	/* The overview does not count the cancelled ones apart. */
 	const bool knows_cancelled = job_row_cell(row, JOB_COLUMN_ARRAY_CANCELLED).kind == CELL_U64;
 	const uint64_t unstarted = job_row_cell(row, knows_cancelled ? JOB_COLUMN_ARRAY_REMAINING
 								     : JOB_COLUMN_ARRAY_WAITING)

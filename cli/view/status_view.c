@@ -38,7 +38,7 @@ static uint64_t count_problems(const struct problem_list *list, enum problem_sev
 	return count;
 }
 
-/* A node of an older release has only its health, and no list. */
+/* The health may say more than the list, which can have gaps. */
 static struct view_text find_verdict(struct view_row row, const struct problem_list *problems)
 {
 	const uint64_t criticals = count_problems(problems, PROBLEM_SEVERITY_CRITICAL);

@@ -52,13 +52,12 @@ static int request_page(struct job_watcher *w, struct bytes *body)
 			  body);
 }
 
-/* An older node refuses the request as unknown, until it is upgraded. A starting agent creates its
- * socket before it sets the permissions. */
+/* A starting agent creates its socket before it sets the permissions. */
 static bool is_temporary(const struct job_watcher *w, int code)
 {
 	if (code == EXIT_DENIED)
 		return w->was_connected && !w->client->remote && w->client->fd < 0;
-	return client_is_retryable(code) || code == EXIT_USAGE;
+	return client_is_retryable(code);
 }
 
 static int handle_error(struct job_watcher *w, int code)

@@ -49,11 +49,6 @@ static int read_status(struct client *c, struct membership_status *status)
 			    ARGUMENTS(membership_status_encode, &(struct membership_status){0}),
 			    RESPONSE_TIMEOUT_MS, &body);
 
-	if (client_is_unsupported(c, code))
-		return client_fail(
-			c, EXIT_ERROR,
-			"the agent runs an older version that cannot be watched; upgrade "
-			"and restart it");
 	if (code == EXIT_OK && membership_status_decode(body, status) != OK)
 		return client_fail(c, EXIT_ERROR, BAD_RESPONSE_MESSAGE);
 	return code;

@@ -23,6 +23,16 @@ static size_t on_body(const char *data, size_t size, size_t count, void *context
 	return buffer_append(&t->body, bytes_of(data, size * count)) == OK ? size * count : 0;
 }
 
+static size_t on_header(const char *data, size_t size, size_t count, void *context)
+{
+	static const char name[] = "Witan-Version:";
+	struct https_call *t = context;
+
+	if (size * count >= strlen(name) && strncasecmp(data, name, strlen(name)) == 0)
+		t->names_version = true;
+	return size * count;
+}
+
 #if HAS_PREREQFUNCTION
 /* libcurl silently repeats even a POST when a reused connection closes without a response. */
 static int on_connected(void *context, const char *ip, const char *local_ip, int port,
@@ -93,6 +103,8 @@ void https_call_open(struct https_call *t, CURLM *multi, const struct endpoint *
 	curl_easy_setopt(easy, CURLOPT_ERRORBUFFER, t->detail);
 	curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, on_body);
 	curl_easy_setopt(easy, CURLOPT_WRITEDATA, t);
+	curl_easy_setopt(easy, CURLOPT_HEADERFUNCTION, on_header);
+	curl_easy_setopt(easy, CURLOPT_HEADERDATA, t);
 	curl_easy_setopt(easy, CURLOPT_DEBUGFUNCTION, on_trace);
 	curl_easy_setopt(easy, CURLOPT_DEBUGDATA, t);
 	curl_easy_setopt(easy, CURLOPT_VERBOSE, 1L);

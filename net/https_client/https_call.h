@@ -23,6 +23,7 @@ struct https_call {
 	bool sent;          /* the server may have seen the request */
 	bool proxied;       /* the environment named a proxy for this address */
 	bool done;          /* `result` is valid */
+	bool names_version; /* the response has the header Witan-Version */
 	CURLcode result;
 	char detail[CURL_ERROR_SIZE];
 };

@@ -102,6 +102,7 @@ void probe_update(struct probe *p)
 	const long status = https_call_status(&p->https);
 	const bool was_ca = needs_ca(p);
 
+	p->names_version = p->https.names_version;
 	if (was_ca)
 		p->code = check_ca(p);
 	else if (p->https.result == CURLE_OK && (status == 200 || status == 503))

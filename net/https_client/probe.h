@@ -15,7 +15,8 @@ struct probe {
 	int ca_fd; /* the downloaded CA, or -1 */
 	char ca_path[32];
 	char fingerprint[REMOTE_FINGERPRINT_SIZE];
-	int code; /* in state FAILED, with `error` */
+	bool names_version; /* as in struct https_call */
+	int code;           /* in state FAILED, with `error` */
 	char error[RPC_ERROR_MAX];
 };
 

@@ -11,6 +11,7 @@
 #include "core/base/must.h"
 #include "core/base/pack.h"
 #include "core/proto/frame_types.h"
+#include "core/proto/release.h"
 #include "net/https_client/selector.h"
 #include "net/transport/frame.h"
 
@@ -27,8 +28,8 @@
 struct call {
 	struct https_call https;
 	uint64_t request_id;
-	bool has_key;
 	bool answered;
+	bool asks_version;
 };
 
 struct session {
@@ -106,24 +107,45 @@ static void finish_login(struct session *s, const struct https_call *t)
 		end_session(s, https_call_error(t, error), error);
 }
 
+/* UPGRADE_FROM(0.6.0): its schedulers send no Witan-Version, so their status tells them from
+ * unsupported ones. Delete that request, and refuse a scheduler without the header. */
+static void finish_version_check(struct session *s, const struct https_call *t)
+{
+	json_auto_t *document = json_loadb((const char *)t->body.data, t->body.len, 0, NULL);
+	const char *version = json_string_value(json_object_get(document, "version"));
+	char error[RPC_ERROR_MAX];
+
+	if (t->result != CURLE_OK) {
+		end_session(s, https_call_error(t, error), error);
+	} else if (version && release_is_too_old(version)) {
+		snprintf(error, sizeof(error),
+			 "%s has version %.32s, and this program needs " RELEASE_OLDEST_PEER
+			 " or later; upgrade the cluster, or use a client of its version",
+			 t->address, version);
+		end_session(s, EXIT_ERROR, error);
+	} else {
+		respond(s, REMOTE_SESSION_ID, EXIT_OK, s->selector.chosen->fingerprint);
+	}
+}
+
 static void update_call(struct session *s, struct call *call)
 {
 	struct https_call *t = &call->https;
 	char error[RPC_ERROR_MAX];
 
-	if (!s->config.user[0] && https_call_status(t) == 200)
+	if (!s->config.user[0] && !call->asks_version && https_call_status(t) == 200)
 		forward_responses(s, call);
 	if (!t->done)
 		return;
 	if (s->config.user[0]) {
 		finish_login(s, t);
+	} else if (call->asks_version) {
+		finish_version_check(s, t);
 	} else if (t->result != CURLE_OK || !call->answered || t->body.len > 0) {
 		const int code = https_call_error(t, error);
 
 		if (t->result != CURLE_OK || code == EXIT_UNAVAILABLE)
 			end_session(s, code, error);
-		else if (call->has_key && https_call_status(t) == 400)
-			respond(s, call->request_id, EXIT_USAGE, error); /* it predates keys */
 		else
 			respond(s, call->request_id, code, error);
 	}
@@ -155,8 +177,7 @@ static bool configure(struct session *s, struct bytes body)
 	return true;
 }
 
-static struct call *post(struct session *s, uint64_t request_id, const char *path,
-			 struct bytes body)
+static struct call *open_call(struct session *s, uint64_t request_id, const char *path)
 {
 	struct call *call = s->calls;
 
@@ -165,11 +186,18 @@ static struct call *post(struct session *s, uint64_t request_id, const char *pat
 		call++;
 	*call = (struct call){.request_id = request_id};
 	s->call_count++;
+	https_call_open(&call->https, s->multi, &s->selector.chosen->endpoint, path, BODY_MAX);
+	curl_easy_setopt(call->https.easy, CURLOPT_HTTPHEADER, s->headers);
+	return call;
+}
 
+static struct call *post(struct session *s, uint64_t request_id, const char *path,
+			 struct bytes body)
+{
+	struct call *call = open_call(s, request_id, path);
 	struct https_call *t = &call->https;
-	https_call_open(t, s->multi, &s->selector.chosen->endpoint, path, BODY_MAX);
+
 	https_call_set_repeatable(t, false);
-	curl_easy_setopt(t->easy, CURLOPT_HTTPHEADER, s->headers);
 	curl_easy_setopt(t->easy, CURLOPT_POSTFIELDSIZE, (long)body.len);
 	curl_easy_setopt(t->easy, CURLOPT_COPYPOSTFIELDS, body.data);
 	return call;
@@ -184,7 +212,6 @@ static bool start_call(struct session *s, const struct frame *frame)
 	struct call *call = post(s, frame->request_id, "/v1/rpc", frame->body);
 	struct https_call *t = &call->https;
 
-	call->has_key = request.key[0] != '\0';
 	if (rpc_method_info(request.method)->repeatable) {
 		https_call_set_repeatable(t, true);
 		curl_easy_setopt(t->easy, CURLOPT_LOW_SPEED_LIMIT, 1L);
@@ -206,6 +233,11 @@ static void start_login(struct session *s)
 	free(text);
 }
 
+static bool must_ask_version(const struct session *s)
+{
+	return !s->selector.chosen->names_version && !s->config.inspect;
+}
+
 static void update_selector(struct session *s)
 {
 	const bool was_choosing = !s->selector.chosen;
@@ -216,6 +248,8 @@ static void update_selector(struct session *s)
 		end_session(s, code, error);
 	} else if (was_choosing && s->selector.chosen && s->config.user[0]) {
 		start_login(s);
+	} else if (was_choosing && s->selector.chosen && must_ask_version(s)) {
+		open_call(s, REMOTE_SESSION_ID, "/v1/status")->asks_version = true;
 	} else if (was_choosing && s->selector.chosen) {
 		respond(s, REMOTE_SESSION_ID, EXIT_OK, s->selector.chosen->fingerprint);
 		s->ended = s->config.inspect;

@@ -1,7 +1,20 @@
 /* Reads cells by column. */
 #include "sched/api/column_reader.h"
 
-#include "sched/api/column_compat.h"
+#include "core/base/bytes_ops.h"
+#include "sched/api/job_columns.h"
+
+/* The overview of jobs has no JSON columns, so it has the state only as in `executing (unknown)`. */
+static struct listing_cell read_state_from_text(const struct table *jobs, uint32_t row)
+{
+	struct listing_cell cell = table_get(jobs, row, job_columns[JOB_COLUMN_STATE_TEXT].name);
+	struct bytes remark;
+
+	if (cell.kind != CELL_TEXT)
+		return cell_nil();
+	cell.text = bytes_split(cell.text, ' ', &remark);
+	return cell;
+}
 
 struct listing_cell column_read(const struct table *table, uint32_t row,
 				const struct column *column)
@@ -10,9 +23,10 @@ struct listing_cell column_read(const struct table *table, uint32_t row,
 
 	if (row >= table->row_count)
 		return cell_nil();
-	if (index == table->column_count)
-		return column_compat_derive(table, row, column);
-	return column_compat_parse(*table_cell(table, row, index), column);
+	if (index < table->column_count)
+		return *table_cell(table, row, index);
+	return column == &job_columns[JOB_COLUMN_STATE] ? read_state_from_text(table, row)
+							: cell_nil();
 }
 
 struct id column_read_id(const struct table *table, uint32_t row, const struct column *column)

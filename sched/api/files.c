@@ -59,7 +59,7 @@ static const struct {
 	[BLOB_DISK_FAILED] = {EXIT_ERROR,
 			      "cannot store the upload: the node's disk is full or failing"},
 	[BLOB_DAMAGED] = {EXIT_ERROR, "a scheduler's copy of the upload is damaged"},
-	[BLOB_UNSUPPORTED] = {EXIT_ERROR, "some schedulers cannot store uploads; upgrade them"},
+	[BLOB_UNSUPPORTED] = {EXIT_ERROR, "the scheduler reports an unknown state of the upload"},
 	[BLOB_INVALID] = {EXIT_USAGE, "the upload's list of parts is invalid"},
 };
 

@@ -69,7 +69,7 @@ struct blob_request {
 	bool was_damaged; /* for a read: the last one did not match the hash */
 	bool is_early;    /* for a copy: more parts follow, so BLOB_READY need not mean durable */
 	bool is_strict;   /* for a read: the reader has a wrong pack, and wants no other */
-	bool knows_heads; /* for a backup's read of a root whose packs have heads */
+	bool knows_heads; /* UPGRADE_FROM(0.6.0): it wants this in a backup's read of a root with heads */
 	uint64_t
 		search_age_us; /* for RPC_BLOB_RECEIVE: older failures do not count; 0 if unknown */
 	struct id ticket;      /* for a read from a worker; see part_sources.h */

@@ -44,7 +44,7 @@ static struct bytes decode_members(struct unpack *u)
 
 CODEC_VALUE_TYPE(group_members, struct bytes, field_encode_array, decode_members);
 
-/* An older director does not check a group's constraints, but refuses an unknown policy. */
+/* UPGRADE_FROM(0.6.0): it writes this flag too. Stop writing it; stored records keep it. */
 #define POLICY_FLAG_CERTIFIED 0x40u
 
 static void pack_policy(struct pack *p, const struct group_record *record)

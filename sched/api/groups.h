@@ -68,14 +68,14 @@ enum group_fields {
 	GROUP_FIELD_MEMBERS = 2, /* members and constraints */
 	GROUP_FIELD_MAX_ACTIVE = 4,
 	GROUP_FIELDS_ALL = 7,
-	/* With GROUP_FIELD_POLICY: the default. An older director takes the record's policy. */
+	/* With GROUP_FIELD_POLICY: the default. */
 	GROUP_FIELD_DEFAULT_POLICY = 8,
 };
 
 struct group_set_request {
 	char name[NAME_MAX_LEN + 1];
 	struct bytes record; /* an encoded group_record; borrowed, and not checked by the decoder */
-	uint32_t fields;     /* enum group_fields; GROUP_FIELDS_ALL if an older client omits it */
+	uint32_t fields;     /* enum group_fields */
 };
 
 MUST_USE enum err group_set_request_encode(const struct group_set_request *request,

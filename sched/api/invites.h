@@ -10,8 +10,7 @@
 /* Ten years; keeps the expiry time from overflowing. */
 #define INVITE_TTL_MAX_S (3650u * 86400u)
 
-/* Added to `roles` if there are labels or login users. An older director then refuses the invite, instead of
- * creating it without them. */
+/* Added to `roles` if there are labels or login users. */
 #define INVITE_HAS_LABELS 0x80u
 
 /* [id, hash, roles, uses, ttl_s, node, labels, login_users] */

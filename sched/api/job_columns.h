@@ -90,8 +90,7 @@
 	X(JOB_COLUMN_KIND, TEXT, "KIND", IN_WIDE | IN_DETAIL(IN_TABLE),                            \
 	  API("kind", "Null if it has none"))                                                      \
 	X(JOB_COLUMN_END_CAUSE, TEXT, "END CAUSE", IN_BOTH(IN_CLIENT),                             \
-	  API("end_cause", "Null until it has ended, and through older nodes",                     \
-	      .choices = end_cause_names))                                                         \
+	  API("end_cause", "Null until it has ended", .choices = end_cause_names))                 \
 	X(JOB_COLUMN_NUMBER, NUMBER, "NUMBER", IN_WIDE | IN_DETAIL(IN_TABLE) | TYPED_ONLY,         \
 	  API("number", "Names the job as nNUMBER; null until all nodes support numbers"))         \
 	X(JOB_COLUMN_EXPECTED_START, TIME, "EXPECTED START",                                       \
@@ -232,7 +231,7 @@
 	X(STEP_COLUMN_OPTIONS, TEXT, "OPTIONS", IN_WIDE | TYPED_ONLY,                              \
 	  API("options", "Its own attributes, for display"))                                       \
 	X(STEP_COLUMN_SKIPPABLE, BOOL, "SKIPPABLE", IN_JSON | TYPED_ONLY,                          \
-	  API("skippable", "The caller can skip it now; null if the director is too old to say"))
+	  API("skippable", "The caller can skip it now"))
 
 enum job_column { JOB_COLUMNS(COLUMN_ENUM) };
 enum step_column { STEP_COLUMNS(COLUMN_ENUM) };

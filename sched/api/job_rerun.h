@@ -1,5 +1,5 @@
 /* RPC_JOB_RERUN: [prefix, upload] -> empty or [warning]. A retry with another upload.
- * RPC_JOB_RERUN_LIMITS: the same with other limits, which an older director would ignore. */
+ * RPC_JOB_RERUN_LIMITS: the same with other limits. */
 #pragma once
 
 #include "core/proto/rpc.h"

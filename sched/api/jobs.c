@@ -7,7 +7,6 @@
 #include "core/base/must.h"
 #include "sched/job/parallel_steps.h"
 #include "sched/proto/protocol_fields.h"
-#include "sched/proto/released_texts.h"
 
 CODEC(submit_response,
       FIELD_ID(job),
@@ -111,7 +110,10 @@ static bool has_end_reason(const void *status)
 
 static enum err derive_end_reason(struct job_status *status)
 {
-	status->end_reason = released_job_reason(status->end_reason, status->reason);
+	const bool is_omitted = status->end_reason == END_REASON_NONE && status->reason[0];
+
+	if (is_omitted || status->end_reason >= END_REASON_COUNT)
+		status->end_reason = END_REASON_OTHER;
 	return OK;
 }
 

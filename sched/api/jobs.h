@@ -130,7 +130,7 @@ struct job_status {
 	uint32_t step_count;
 	struct bytes step_results; /* see sched/job/records/step_results.h */
 	struct bytes step_names;   /* encoded array of strings; may be empty */
-	/* Empty if the job has no worker or the director is too old to send it. */
+	/* Empty if the job has no worker. */
 	char worker_name[NAME_MAX_LEN + 1];
 	/* See sched/job/parallel_steps.h. */
 	struct bytes parallel_steps;

@@ -34,16 +34,10 @@ static const char *copy_text(struct bytes text, char *out, size_t size)
 	return out;
 }
 
-/* A node that predates member-only nodes lists one as a worker, with a suffix to its version. */
 static uint8_t read_roles(const struct table *members, uint32_t row)
 {
-	const struct bytes version = read_text(members, row, MEMBER_VERSION);
-	const struct bytes suffix = BYTES("+member");
 	uint8_t roles = 0;
 
-	if (version.len >= suffix.len &&
-	    memcmp(version.data + version.len - suffix.len, suffix.data, suffix.len) == 0)
-		return BIT_MEMBER;
 	for (struct bytes rest = read_text(members, row, MEMBER_ROLES_TEXT); rest.len > 0;)
 		roles |= member_filter_bit(member_filter_roles, bytes_split(rest, ',', &rest));
 	return roles;

@@ -177,8 +177,7 @@
 	  "see `witan window jobs NAME`; cancel or requeue them, or move the window") \
 	X(PROBLEM_UPGRADE_UNFINISHED, "upgrade-unfinished", VIEW, WARNING, \
 	  "newer features are off until every node is upgraded", \
-	  "upgrade and restart the other nodes; `witan members -o wide` has their versions", \
-	  .after_s = 30) \
+	  "upgrade and restart the other nodes; `witan members -o wide` has their versions") \
 	X(PROBLEM_OLD_KEEPER, "old-keeper", NODE, WARNING, \
 	  "the keeper of an earlier release still runs, so jobs there lack newer features", \
 	  "witan node drain NODE_ID --wait --force, then witan node enable NODE_ID", .after_s = 30) \

@@ -31,9 +31,7 @@ extern const struct column_view problem_view;
 /* Start `listing`, and fill it from a finished list. Its cells are always typed. */
 void problem_list_to_listing(const struct problem_list *list, struct listing_builder *listing);
 MUST_USE enum err problem_list_encode(const struct problem_list *list, struct buffer *out);
-/* A program of 0.5.0 takes a kind that it does not know for an error, even if it is a warning. So
- * those that are `is_since_0_6` travel apart in a report, and answer only a request with these
- * arguments. */
+/* UPGRADE_FROM(0.6.0): its nodes leave out some kinds unless a request has these arguments. */
 #define PROBLEMS_OF_ALL_KINDS BYTES("\x91\xc3")
 /* Only the entries whose kind has this `is_since_0_6`. */
 MUST_USE enum err problem_list_encode_part(const struct problem_list *list, bool is_since_0_6,

@@ -301,7 +301,7 @@ void results_page_end_source(const struct results_page *page, uint32_t source,
 	if (id_equal(job_array_element_id(page->job, ended->index), job))
 		snprintf(element, sizeof(element), "%.8s.%" PRIu32, id_text(page->job).s,
 			 ended->index);
-	else /* an older director sends no index */
+	else /* not an element of an array */
 		snprintf(element, sizeof(element), "%.8s", id_text(job).s);
 	result_losses_end_element(losses, element);
 }

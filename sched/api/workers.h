@@ -67,8 +67,8 @@ struct worker_admin_response {
 	uint64_t job_count;
 	bool draining;
 	bool removal_is_pending; /* there is no quorum to commit it; omitted if false */
-	bool has_reason;   /* false although one was given: the cluster is too old to store it */
-	bool is_rebooting; /* a reboot keeps it out of service, whatever its admin state */
+	bool has_reason;         /* UPGRADE_FROM(0.6.0): its clients warn if this is false */
+	bool is_rebooting;       /* a reboot keeps it out of service, whatever its admin state */
 };
 
 MUST_USE enum err worker_admin_request_encode(const struct worker_admin_request *request,

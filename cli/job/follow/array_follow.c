@@ -131,13 +131,9 @@ static int wait_for_element(struct client *c, const struct follow_options *optio
 	}
 }
 
-struct reached {
-	uint32_t count;   /* the elements before the first that has never had a committed record */
-	bool is_complete; /* an old director starts no others, and may be unable to list them */
-};
-
+/* `reached` counts the elements before the first that has never had a committed record. */
 static int fetch_range(struct client *c, struct id array, struct buffer *storage,
-		       struct job_array *out, struct reached *reached)
+		       struct job_array *out, uint32_t *reached)
 {
 	char name[ID_TEXT_LEN + 1];
 	AUTO_TABLE table = {0};
@@ -157,10 +153,8 @@ static int fetch_range(struct client *c, struct id array, struct buffer *storage
 		(uint32_t)column_read(&table, 0, &job_columns[JOB_COLUMN_ARRAY_WAITING]).number;
 	if (indexes.len == 0 || job_array_parse_list(indexes, storage, out))
 		return client_fail(c, EXIT_ERROR, BAD_RESPONSE_MESSAGE);
-	reached->is_complete = next.kind == CELL_NIL;
-	reached->count = next.kind != CELL_NIL && next.number <= out->last
-				 ? job_array_position(out, (uint32_t)next.number)
-				 : job_array_count(out) - waiting;
+	*reached = next.number <= out->last ? job_array_position(out, (uint32_t)next.number)
+					    : job_array_count(out) - waiting;
 	return EXIT_OK;
 }
 
@@ -173,7 +167,7 @@ enum absence {
 
 /* Updates `reached` if the caller has waited for the element. */
 static int explain_absence(struct client *c, const struct follow_options *options,
-			   const struct job_array *range, uint32_t index, struct reached *reached,
+			   const struct job_array *range, uint32_t index, uint32_t *reached,
 			   enum absence *out)
 {
 	const uint32_t position = job_array_position(range, index);
@@ -181,13 +175,13 @@ static int explain_absence(struct client *c, const struct follow_options *option
 	AUTO_BUFFER storage = {0};
 	struct job_status status;
 
-	if (position >= reached->count && options->until_end) {
+	if (position >= *reached && options->until_end) {
 		const int code = fetch_range(c, options->job, &storage, &current, reached);
 
 		if (code != EXIT_OK)
 			return code;
 	}
-	if (position >= reached->count)
+	if (position >= *reached)
 		*out = ABSENCE_UNREACHED;
 	else if (fetch_status(c, options->job, &index, JOB_CURSOR_UNTIL_ENDED, &status) ==
 			 EXIT_OK &&
@@ -309,7 +303,7 @@ static int follow_out_of_turn(struct client *c, const struct follow_options *opt
 }
 
 static int follow_in_order(struct client *c, const struct follow_options *options,
-			   struct array_lookahead *ahead, struct reached reached,
+			   struct array_lookahead *ahead, uint32_t reached,
 			   struct follow_result *out)
 {
 	const struct job_array *range = ahead->range;
@@ -331,14 +325,13 @@ static int follow_in_order(struct client *c, const struct follow_options *option
 		if (absence == ABSENCE_PRUNED)
 			out->output_lost = true;
 		if (absence == ABSENCE_UNREACHED)
-			return reached.is_complete ? EXIT_OK
-						   : follow_out_of_turn(c, options, i, out);
+			return follow_out_of_turn(c, options, i, out);
 	}
 	return EXIT_OK;
 }
 
 static int follow_elements(struct client *c, const struct follow_options *options,
-			   const struct job_array *range, struct reached reached,
+			   const struct job_array *range, uint32_t reached,
 			   struct follow_result *out)
 {
 	struct array_lookahead ahead = {.array = options->job, .range = range};
@@ -367,7 +360,7 @@ static int follow_to_end(struct client *c, const struct follow_options *options,
 	struct follow_result elements = {0};
 	struct job_array range = {0};
 	AUTO_BUFFER indexes = {0};
-	struct reached reached = {0};
+	uint32_t reached = 0;
 	int code = fetch_range(c, options->job, &indexes, &range, &reached);
 
 	parent.wait_for_array = true;
@@ -458,7 +451,7 @@ static int print_out_of_turn(struct client *c, const struct follow_options *opti
 
 static int print_elements(struct client *c, const struct follow_options *options,
 			  const struct job_array *range, const struct job_array *selected,
-			  struct reached reached, struct array_logs *out)
+			  uint32_t reached, struct array_logs *out)
 {
 	struct follow_result result = {0};
 
@@ -483,9 +476,7 @@ static int print_elements(struct client *c, const struct follow_options *options
 		if (code != EXIT_OK)
 			return code;
 		if (absence == ABSENCE_UNREACHED)
-			return reached.is_complete
-				       ? EXIT_OK
-				       : print_out_of_turn(c, options, selected, i, out);
+			return print_out_of_turn(c, options, selected, i, out);
 		out->lost += absence == ABSENCE_PRUNED;
 	}
 	return EXIT_OK;
@@ -496,7 +487,7 @@ int follow_array_logs(struct client *c, const struct follow_options *options,
 {
 	struct job_array range = {0};
 	AUTO_BUFFER indexes = {0};
-	struct reached reached = {0};
+	uint32_t reached = 0;
 
 	*out = (struct array_logs){0};
 	int code = fetch_range(c, options->job, &indexes, &range, &reached);

@@ -3,8 +3,8 @@
 
 #include "cli/job/follow/follow.h"
 
-/* Between these calls, the history treats the array as if it had --keep. They report no failure: an
- * older cluster refuses them, and lost output shows later. The second keeps the client's error. */
+/* Between these calls, the history treats the array as if it had --keep. They report no failure:
+ * lost output shows later. The second keeps the client's error. */
 void array_reading_begin(struct client *c, struct id array);
 void array_reading_end(struct client *c, const struct follow_options *options, bool is_finished);
 /* Without those: tell that a sweep's output has been gathered. */

@@ -47,7 +47,7 @@ static struct sweep_counts read_array_counts(const struct table *job)
 				      .waiting = read_number(job, JOB_COLUMN_ARRAY_WAITING)};
 	const uint64_t total = read_number(job, JOB_COLUMN_ARRAY_TOTAL);
 
-	if (read_number(job, JOB_COLUMN_ARRAY_CANCELLED) > 0) { /* an older director does not say */
+	if (read_number(job, JOB_COLUMN_ARRAY_CANCELLED) > 0) {
 		counts.failed = read_number(job, JOB_COLUMN_ARRAY_ERRORED);
 		counts.waiting = read_number(job, JOB_COLUMN_ARRAY_REMAINING);
 	}
@@ -122,8 +122,7 @@ static bool take_response(void *context, uint64_t request_id, const struct rpc_r
 			snprintf(p->wait_reason, sizeof(p->wait_reason), "%.*s",
 				 BYTES_ARG(text_prefix(reason, sizeof(p->wait_reason) - 1)));
 		p->has_answer = true;
-	} else if (response->kind == RPC_ERROR_NOT_FOUND && !strchr(p->jobs[p->next_job], '.')) {
-		/* An older director does not find an element that waits, so that still counts. */
+	} else if (response->kind == RPC_ERROR_NOT_FOUND) {
 		set_counts(p, p->next_job, (struct sweep_counts){0});
 	}
 	p->request_id = 0;

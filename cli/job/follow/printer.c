@@ -43,7 +43,6 @@ static void print_time(FILE *out, uint64_t wall_us)
 	struct text_short time = text_time(wall_us);
 
 	if (wall_us == 0)
-		/* Older workers send no timestamps. */
 		fputs("-                        ", out);
 	else
 		fprintf(out, "%.*s.%03uZ ", (int)strlen(time.s) - 1, time.s,

@@ -62,17 +62,12 @@ static void read_indexes(struct listing_cell list, struct failed_elements *out)
 
 static int read_failed(struct client *c, const struct table *job, struct failed_elements *out)
 {
-	struct listing_cell list = column_read(job, 0, &job_columns[JOB_COLUMN_ERRORED_INDEXES]);
-	enum job_column total = JOB_COLUMN_ARRAY_ERRORED;
+	const struct listing_cell list =
+		column_read(job, 0, &job_columns[JOB_COLUMN_ERRORED_INDEXES]);
 
-	if (list.kind != CELL_LIST) { /* an older director does not tell cancelled ones apart */
-		list = column_read(job, 0, &job_columns[JOB_COLUMN_FAILED_INDEXES]);
-		total = JOB_COLUMN_ARRAY_FAILED;
-	}
 	if (list.kind != CELL_LIST)
-		return client_fail(c, EXIT_ERROR,
-				   "the director is too old to list the failed elements");
-	out->total = (uint32_t)column_read(job, 0, &job_columns[total]).number;
+		return client_fail(c, EXIT_ERROR, BAD_RESPONSE_MESSAGE);
+	out->total = (uint32_t)column_read(job, 0, &job_columns[JOB_COLUMN_ARRAY_ERRORED]).number;
 	out->cancelled =
 		(uint32_t)column_read(job, 0, &job_columns[JOB_COLUMN_ARRAY_FAILED]).number -
 		out->total;

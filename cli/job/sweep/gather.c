@@ -494,7 +494,6 @@ static int read_counts(struct gatherer *g, struct job_counts *out)
 	if (job->body.len == 0)
 		return fail(EXIT_ERROR, "job %.8s has left the job history", id_text(g->job.job).s);
 	const struct listing_cell next = job_detail_cell(job, JOB_COLUMN_ARRAY_NEXT);
-	const uint64_t waiting = job_detail_cell(job, JOB_COLUMN_ARRAY_WAITING).number;
 
 	g->is_cancelled = job_detail_state(&job->table) == JOB_CANCELLED;
 	if (g->directory->header.line.len == 0)
@@ -505,9 +504,7 @@ static int read_counts(struct gatherer *g, struct job_counts *out)
 		.started = job_array_count(range),
 		.ended = (uint32_t)(job_detail_cell(job, JOB_COLUMN_ARRAY_SUCCEEDED).number +
 				    job_detail_cell(job, JOB_COLUMN_ARRAY_FAILED).number)};
-	if (next.kind == CELL_NIL) /* an older director */
-		out->started -= waiting < out->started ? (uint32_t)waiting : out->started;
-	else if (next.number <= range->last)
+	if (next.number <= range->last)
 		out->started = job_array_position(range, (uint32_t)next.number);
 	return EXIT_OK;
 }

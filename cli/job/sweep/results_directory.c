@@ -504,7 +504,7 @@ static enum err build_tables(struct bytes header, struct bytes entries, struct r
 	return err;
 }
 
-/* Under version 0.5.0, a user's file or an element's directory could have that name. */
+/* In an older results directory, a user's file or an element's directory could have that name. */
 static int claim_exact_table(struct results_directory *d)
 {
 	struct stat st;

@@ -21,7 +21,7 @@ struct results_directory {
 	struct results_header header;
 	struct bytes entries;    /* as they were when it was opened */
 	struct buffer content;   /* of the index, which both borrow from */
-	struct buffer completed; /* or the entries from this, if version 0.5.0 wrote some */
+	struct buffer completed; /* or the entries from this, if some lack the later fields */
 	struct pending_syncs unsynced;
 };
 

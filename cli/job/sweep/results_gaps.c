@@ -88,6 +88,6 @@ int results_gaps_report(const struct results_gaps *gaps, struct id job, const ch
 	if (gaps->lacking_path > 0)
 		fail(EXIT_OK, "warning: %u of %u elements left no file for a --download path",
 		     gaps->lacking_path, gaps->total);
-	/* Cut output is all that the cluster has, and released versions only warn of it. */
+	/* Cut output is all that the cluster has, so it only gets a warning. */
 	return gaps->counts[GAP_NONE] + gaps->counts[GAP_CUT] == gaps->total ? EXIT_OK : EXIT_ERROR;
 }

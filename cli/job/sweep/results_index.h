@@ -20,8 +20,7 @@ struct result_origin {
 };
 
 struct results_header {
-	/* With --resume, entries may be of earlier jobs, and `job` may be id_none. Version 0.5.0
-	 * refuses such an index. */
+	/* With --resume, entries may be of earlier jobs, and `job` may be id_none. */
 	bool is_resumed;
 	struct id job;
 	char named_by[COLUMN_NAME_MAX + 1]; /* a column; empty for the index */
@@ -45,7 +44,7 @@ struct results_entry {
 	uint64_t receipt;       /* confirms that attempt; 0 if nothing may */
 	bool may_lack_versions; /* of a file that several steps or tasks have saved */
 
-	/* Version 0.5.0 has none of these; see results_table_complete_entry(). */
+	/* Absent in older records; see results_table_complete_entry(). */
 	struct bytes exact_line; /* in results.jsonl */
 	struct id values;        /* see results_values_hash() */
 	bool has_succeeded;

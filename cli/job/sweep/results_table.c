@@ -128,7 +128,7 @@ static void write_own_member(struct buffer *out, enum own_column column, struct 
 		must_ok(json_append_string(out, text));
 }
 
-/* From the text of the cells, so that a line of version 0.5.0 gives the same. */
+/* From the text of the cells, so that an older record gives the same. */
 static void write_json(const struct bytes *cells, const struct columns *names, bool has_inputs,
 		       struct buffer *out)
 {

@@ -37,7 +37,7 @@ void results_table_row(const struct table *job, const struct results_entry *entr
 /* For an element of which only the index is known. */
 void results_table_forgotten_row(uint32_t index, const struct columns *names,
 				 struct result_lines *out);
-/* Derive from an entry's line of results.csv what version 0.5.0 did not record. The entry then borrows
+/* Derive from an entry's line of results.csv what older records lack. The entry then borrows
  * from `exact_line`. Returns false if the line does not have these columns. */
 bool results_table_complete_entry(struct results_entry *entry, const struct columns *names,
 				  struct buffer *exact_line);

@@ -126,7 +126,7 @@ int sweep_open(struct sweep *sweep, const struct command_line *line, struct subm
 	return code == EXIT_OK ? match_columns(sweep) : code;
 }
 
-/* Otherwise the key stays, in case the request is still on its way, or the director or the state level is too old to say. */
+/* Otherwise the key stays, in case the request is still on its way. */
 static int find_unanswered_job(struct results_directory *d, struct client *c)
 {
 	struct submission_query query;
@@ -139,9 +139,7 @@ static int find_unanswered_job(struct results_directory *d, struct client *c)
 			    SUBMIT_TIMEOUT_MS, &body);
 
 	if (code != EXIT_OK)
-		return c->error_kind == RPC_ERROR_NOT_FOUND ||
-				       c->error_kind == RPC_ERROR_CONFLICT ||
-				       client_is_unsupported(c, code)
+		return c->error_kind == RPC_ERROR_NOT_FOUND || c->error_kind == RPC_ERROR_CONFLICT
 			       ? EXIT_OK
 			       : fail(code, "%s", c->error);
 	if (submit_response_decode(body, &response) != OK)
@@ -370,8 +368,7 @@ static void restore_index(struct sweep *sweep, struct client *c)
 	if (is_key_taken)
 		fail(EXIT_OK,
 		     "an interrupted command has submitted a job for %s; repeat this command to "
-		     "follow "
-		     "it. Until every node runs 0.6.0, that needs the earlier files and options",
+		     "follow it",
 		     d->path);
 	d->header.is_resumed = d->header.is_resumed || id_is_none(d->header.job);
 	(void)results_directory_write_index(d, d->entries);

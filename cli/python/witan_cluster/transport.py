@@ -6,16 +6,17 @@ import http.client
 import json
 import os
 import random
+import re
 import select
 import ssl
 import time
 import warnings
-from contextlib import closing, contextmanager
+from contextlib import closing, contextmanager, suppress
 from functools import partial
 from typing import Any, Callable, Iterator, Mapping, TypeVar
 from urllib.parse import urlencode
 
-from .errors import ApiError, LoginError, UnavailableError
+from .errors import ApiError, LoginError, UnavailableError, WitanError
 from .login import Address, Login
 
 T = TypeVar("T")
@@ -23,6 +24,10 @@ CONNECT_TIMEOUT_S = 3.0
 # Above a scheduler's 10 s of queueing, and the 15 s between the comments of an idle stream.
 READ_TIMEOUT_S = 20.0
 CA_SIZE_MAX = 1 << 16
+# UPGRADE_FROM(0.6.0): the oldest supported release. Its schedulers send no VERSION_HEADER, so their status tells them
+# from older ones. Delete that request, and refuse a scheduler without the header.
+OLDEST_SERVER = (0, 6, 0)
+VERSION_HEADER = "Witan-Version"
 
 
 class Interrupted(Exception):
@@ -48,14 +53,20 @@ class Connection(http.client.HTTPSConnection):
         return not poll.poll(0)
 
 
-def pinned_context(address: Address, fingerprint: str) -> ssl.SSLContext:
-    """Get the CA over an unverified connection that carries nothing else, and trust it if it has the fingerprint."""
+def pinned_context(address: Address, fingerprint: str, supported: set[Address]) -> ssl.SSLContext:
+    """Get the CA over an unverified connection that carries nothing else, and trust it if it has the fingerprint.
+
+    Adds the address to `supported` if the response shows that, which saves a request.
+    """
     unverified = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     unverified.check_hostname, unverified.verify_mode = False, ssl.CERT_NONE
     with closing(Connection(address, unverified)) as connection:
         connection.request("GET", "/ca.pem")
+        response = connection.getresponse()
+        if response.headers[VERSION_HEADER]:
+            supported.add(address)
         try:
-            der = ssl.PEM_cert_to_DER_cert(connection.getresponse().read(CA_SIZE_MAX).decode())
+            der = ssl.PEM_cert_to_DER_cert(response.read(CA_SIZE_MAX).decode())
         except ValueError:
             der = b""
     if hashlib.sha256(der).hexdigest() != fingerprint:
@@ -88,6 +99,7 @@ class Transport:
         self.address = login.addresses[0]
         self.idle: list[Connection] = []
         self.has_connected = False
+        self.supported: set[Address] = set()  # their release has been checked
         self.errors: dict[Address, Exception] = {}
         try:
             self.context = None if login.fingerprint else ssl.create_default_context(cafile=login.ca_file or None)
@@ -109,11 +121,36 @@ class Transport:
             if connection.is_reusable(address):
                 return connection
             connection.close()
-        self.context = self.context or pinned_context(address, self.login.fingerprint)
+        self.context = self.context or pinned_context(address, self.login.fingerprint, self.supported)
         connection = Connection(address, self.context)
         connection.connect()
         self.has_connected = True
+        if address not in self.supported:
+            try:
+                self.check_release(connection)
+            except BaseException:
+                connection.close()
+                raise
         return connection
+
+    def check_release(self, connection: Connection) -> None:
+        """Ask before the first request, which an unsupported scheduler might serve in part."""
+        connection.sock.settimeout(READ_TIMEOUT_S)
+        connection.request("GET", "/v1/status", headers={"Authorization": f"Bearer {self.login.token}"})
+        with connection.getresponse() as response:
+            data = response.read()
+        version = ""
+        with suppress(ValueError, LookupError, TypeError):  # the request that follows reports a failure
+            version = str(json.loads(data)["version"])
+        if version and tuple(map(int, re.findall(r"\d+", version)[:3])) < OLDEST_SERVER:
+            host, port = connection.address
+            raise WitanError(f"{host} port {port} has version {version}, and this package needs "
+                             f"{'.'.join(map(str, OLDEST_SERVER))} or later; upgrade the cluster, or install the "
+                             "package of its version")
+        if version or response.headers[VERSION_HEADER]:
+            self.supported.add(connection.address)
+        if not connection.sock:  # the server has closed it
+            connection.connect()
 
     def fail_over(self, address: Address, error: Exception, sent: bool) -> Exception:
         """Select the next address. If none has ever worked, waiting is unlikely to help."""

@@ -102,10 +102,8 @@ static int cancel(const char *reference, enum job_action action)
 	const struct rpc_response response =
 		slurm_try(job_action_method(action),
 			  ARGUMENTS(job_action_encode, action, reference), SLURM_RETRY_MS);
-	/* An older director does not find an element that has not started, and would run it. */
-	const bool is_missed = strchr(reference, '.') && response.kind == RPC_ERROR_NOT_FOUND;
 
-	if (response.code == EXIT_OK || (job_action_was_needless(action, &response) && !is_missed))
+	if (response.code == EXIT_OK || job_action_was_needless(action, &response))
 		return 0;
 	if (action == JOB_ACTION_ABORT && response.kind == RPC_ERROR_CONFLICT) /* it was requeued */
 		return cancel(reference, JOB_ACTION_CANCEL);

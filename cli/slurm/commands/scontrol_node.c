@@ -113,11 +113,6 @@ static int update_node(const struct slurm_node_info *node, enum worker_action ac
 		     "warning: %s takes no jobs until it has rebooted: see `scontrol "
 		     "cancel_reboot`",
 		     node->name);
-	if (request.reason[0] != '\0' && !worker.has_reason)
-		fail(0,
-		     "warning: the reason for %s was not stored: that needs a newer version on "
-		     "every node",
-		     node->name);
 	return 0;
 }
 

@@ -111,8 +111,7 @@ static void read_state(struct row row, struct slurm_job *job)
 	if (number(row, JOB_COLUMN_PAUSED))
 		job->reason = "PartitionDown";
 	if (!job->reason || job->number == 0)
-		exit(slurm_fail(
-			"the director's listing lacks job numbers or states; upgrade all nodes"));
+		exit(slurm_fail("the director's listing lacks job numbers or states"));
 }
 
 /* A native job has no Slurm options. Its resources are those of each task. */
@@ -154,8 +153,6 @@ static void read_command(struct row row, struct slurm_job *job)
 	    slurm_request_shape(&job->request, &job->shape))
 		job->shape = read_native_shape(row);
 	job->limit_s = howmany(number(row, JOB_COLUMN_TIMEOUT_MS), 1000);
-	if (job->limit_s == 0) /* an older director lists no timeouts */
-		job->limit_s = (uint64_t)job->request.minutes * 60;
 	job->name = slurm_option(options, "job-name") ? slurm_option(options, "job-name")
 						      : text(row, JOB_COLUMN_NAME);
 	if (!job->name[0] && options->arguments.count > 0)
@@ -575,38 +572,7 @@ static bool is_owned(const struct slurm_jobs *jobs, struct row row)
 	return !jobs->users && !jobs->only_own;
 }
 
-/* `squeue --array` shows the number that an element will have, but an older director knows it
- * only once the element has started. Returns the element's `ARRAY_INDEX`, or NULL. */
-static const char *find_unstarted_element(uint32_t wanted)
-{
-	static struct table active; /* read once, however many ids are unknown */
-	static bool is_read;
-
-	if (!is_read)
-		slurm_read_pages(
-			&(struct pages){.method = RPC_JOBS,
-					.arguments = ARGUMENTS(job_list_request_encode,
-							       &(struct job_list_request){0})},
-			&active);
-	is_read = true;
-	for (struct row row = {&active, 0}; row.index < active.row_count; row.index++) {
-		const uint32_t array_number = (uint32_t)number(row, JOB_COLUMN_NUMBER);
-
-		if (wanted <= array_number ||
-		    wanted - array_number > number(row, JOB_COLUMN_ARRAY_TOTAL))
-			continue;
-		AUTO_BUFFER storage = {0};
-		const struct slurm_job array = read_job(row);
-		const struct job_array range = read_indexes(row, &array, &storage);
-		uint32_t index;
-
-		if (job_array_at(&range, wanted - array_number - 1, &index))
-			return slurm_printf("%u_%u", array_number, index);
-	}
-	return NULL;
-}
-
-static bool add_by_id(struct slurm_jobs *jobs, const char *id)
+bool slurm_jobs_add(struct slurm_jobs *jobs, const char *id)
 {
 	const char *reference = slurm_job_reference(id);
 	const char *dot = reference ? strchr(reference, '.') : NULL;
@@ -635,19 +601,6 @@ static bool add_by_id(struct slurm_jobs *jobs, const char *id)
 	if (is_owned(jobs, (struct row){&detail, 0}))
 		add_row(jobs, (struct row){&detail, 0}, asks_array ? &index : NULL);
 	return true;
-}
-
-bool slurm_jobs_add(struct slurm_jobs *jobs, const char *id)
-{
-	uint32_t job_number;
-
-	if (add_by_id(jobs, id))
-		return true;
-	if (!slurm_parse_number(id, &job_number))
-		return false;
-	const char *element = find_unstarted_element(job_number);
-
-	return element && add_by_id(jobs, element);
 }
 
 static void read_listing(struct slurm_jobs *jobs, struct pages pages,

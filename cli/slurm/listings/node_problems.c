@@ -50,8 +50,6 @@ void slurm_nodes_add_problems(const struct slurm_nodes *nodes)
 		slurm_try(RPC_PROBLEMS, PROBLEMS_OF_ALL_KINDS, SLURM_RETRY_MS);
 	AUTO_PROBLEMS problems = {0};
 
-	if (response.code == EXIT_USAGE || response.code == EXIT_CONFIG)
-		return; /* a node is too old for the request */
 	if (response.code != EXIT_OK)
 		slurm_exit_after(&response);
 	if (problem_list_decode(response.body, &problems) != OK)

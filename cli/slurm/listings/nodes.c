@@ -178,10 +178,7 @@ struct slurm_nodes slurm_nodes_read_drains(bool with_removed)
 {
 	const struct slurm_nodes nodes = slurm_nodes_read();
 	AUTO_TABLE drains = {0};
-	const uint8_t code = slurm_try(RPC_DRAINS, RPC_NO_ARGUMENTS, SLURM_RETRY_MS).code;
 
-	if (code == EXIT_USAGE || code == EXIT_CONFIG)
-		return nodes; /* a node is too old for the request */
 	slurm_read_pages(&(struct pages){.method = RPC_DRAINS}, &drains);
 	struct slurm_nodes all = {
 		.items = slurm_allocate(nodes.count + drains.row_count, sizeof(*all.items))};

@@ -34,11 +34,8 @@ static struct slurm_reservation read_reservation(const struct table *table, uint
 
 struct slurm_reservations slurm_reservations_read(void)
 {
-	const uint8_t code = slurm_try(RPC_WINDOWS, RPC_NO_ARGUMENTS, SLURM_RETRY_MS).code;
 	AUTO_TABLE table = {0};
 
-	if (code == EXIT_USAGE || code == EXIT_CONFIG)
-		return (struct slurm_reservations){0};
 	slurm_read_pages(&(struct pages){.method = RPC_WINDOWS}, &table);
 	const struct slurm_reservations all = {
 		.items = slurm_allocate(table.row_count, sizeof(struct slurm_reservation)),

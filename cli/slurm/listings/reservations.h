@@ -15,7 +15,6 @@ struct slurm_reservations {
 	uint32_t count;
 };
 
-/* A director that is too old for windows has none. */
 struct slurm_reservations slurm_reservations_read(void);
 /* Set the `reservation` of the nodes that are in an active one. */
 void slurm_reservations_mark_nodes(const struct slurm_nodes *nodes);

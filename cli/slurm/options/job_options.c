@@ -1,5 +1,5 @@
-/* What only the submitting command does with a job's options. A supervisor must accept all that any
- * earlier release has queued, so new checks belong here and not in slurm_request_read(). */
+/* What only the submitting command does with a job's options. A supervisor must accept every command
+ * that was ever queued, so new checks belong here and not in slurm_request_read(). */
 #include "cli/slurm/options/job_options.h"
 
 #include <ctype.h>

@@ -21,8 +21,8 @@ struct slurm_option {
 	bool has_no_effect;
 	bool is_filter;       /* a user may expect repeated values to add up */
 	const char *warns_if; /* a pattern, with FNM_EXTMATCH, for the values that need a warning */
-	/* Unknown to 0.3.0. It takes no abbreviation from an older option, and stays out of the job's
-	 * command, which older programs parse. */
+	/* It takes no abbreviation from the other options, and stays out of the job's command, since
+	 * the supervisor does not need it. */
 	bool is_recent;
 };
 

@@ -83,8 +83,8 @@ static struct rpc_response request_plan(const struct job_spec *spec)
 {
 	struct submit_request request = {.spec = *spec};
 
-	request.spec.layouts = (struct job_layouts){0}; /* which an older director refuses */
-	request.spec.command = BYTES("\x91\xa4true");   /* any encoded argv */
+	request.spec.layouts = (struct job_layouts){0};
+	request.spec.command = BYTES("\x91\xa4true"); /* any encoded argv */
 	return slurm_try(RPC_PLAN, ARGUMENTS(submit_request_encode, &request), SLURM_RETRY_MS);
 }
 

@@ -644,10 +644,8 @@ static int prepare(struct supervisor *s, const struct words *command)
 	    slurm_request_shape(&s->request, &s->shape) || !slurm_payload_read(&s->payload))
 		return slurm_fail("cannot decode the job; sbatch may be newer than this "
 				  "worker's " SLURM_PROGRAM);
-	int64_t limit_s = slurm_variable_number(SLURM_TIMEOUT_VARIABLE);
+	const int64_t limit_s = slurm_variable_number(SLURM_TIMEOUT_VARIABLE);
 
-	if (limit_s == 0) /* from an older director */
-		limit_s = (int64_t)s->request.minutes * 60;
 	s->first_deadline_ms = limit_s > 0 ? s->started_ms + limit_s * 1000 : 0;
 	if (!getcwd(directory, sizeof(directory)))
 		return slurm_fail("cannot find the job's directory: %s", strerror(errno));

@@ -2,6 +2,7 @@
 #include "net/http/api/api.h"
 
 #include "core/base/text.h"
+#include "core/proto/release.h"
 #include "net/http/api/routes.h"
 #include "net/http/api/validate.h"
 #include "net/http/builtin/builtin.h"
@@ -109,6 +110,19 @@ static void start_call(struct exchange *x, const struct api_operation *operation
 		api_forward(call, OK);
 }
 
+/* Only witan's own CLI names a release in this way. */
+static bool is_old_client(const struct exchange *x)
+{
+	static const char product[] = "witan/";
+	const char *agent = exchange_header(x, "User-Agent");
+
+	if (!agent || !text_has_prefix(agent, product))
+		return false;
+	const char *version = agent + strlen(product);
+
+	return version[0] >= '0' && version[0] <= '9' && release_is_too_old(version);
+}
+
 void api_handle(struct exchange *x)
 {
 	struct bytes parameter = {0};
@@ -124,7 +138,10 @@ void api_handle(struct exchange *x)
 
 	if (!route)
 		return;
-	if (!route->operation->is_public && x->token.len == 0)
+	/* The CLI takes a scheduler that refuses its probes for unreachable. */
+	if (!route->operation->is_public && is_old_client(x))
+		exchange_fail(x, 400, "invalid_request", ERROR_OLD_CLIENT);
+	else if (!route->operation->is_public && x->token.len == 0)
 		exchange_fail(x, 401, "unauthenticated",
 			      "this request needs the header `Authorization: Bearer TOKEN`; `witan "
 			      "token create` makes a token");

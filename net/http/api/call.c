@@ -159,15 +159,6 @@ static bool may_retry(const struct api_call *call, const struct rpc_response *re
 	return response->code == EXIT_NO_DIRECTOR && response->kind != RPC_ERROR_OUTCOME_UNKNOWN;
 }
 
-/* In a cluster that is too old for keys, a client that relies on its key gets the refusal. */
-static bool may_drop_key(const struct api_call *call, const struct rpc_response *response)
-{
-	const bool needs_key = !call->is_key_generated && api_rejects_unused_key(call);
-
-	return call->sends_key && !needs_key &&
-	       rpc_response_refuses_key(response->code, response->kind);
-}
-
 static bool schedule_retry(struct api_call *call)
 {
 	if (call->retry_delay_ms == 0)
@@ -187,11 +178,6 @@ static void on_response(struct exchange *x, uint32_t tag, const struct rpc_respo
 	(void)tag;
 	if (response->code == EXIT_OK) {
 		call->done(call, response->body);
-		return;
-	}
-	if (may_drop_key(call, response)) {
-		call->sends_key = false;
-		send_rpc(x);
 		return;
 	}
 	if (call->failed && call->failed(call, response))

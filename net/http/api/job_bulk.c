@@ -91,8 +91,7 @@ static void on_listed(struct api_call *call, struct bytes body)
 	struct bulk *bulk = call->state;
 	struct listing_cursor reader;
 
-	/* An unpaged listing comes from a director that has ignored the filters. */
-	if (listing_cursor_init(body, &reader) != OK || !reader.paged) {
+	if (listing_cursor_init(body, &reader) != OK) {
 		api_fail_bad_response(call);
 		return;
 	}

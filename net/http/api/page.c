@@ -56,8 +56,6 @@ static void on_page(struct api_call *call, struct bytes body)
 
 	if (listing_cursor_init(body, &reader) != OK) {
 		api_fail_bad_response(call);
-	} else if (!reader.paged && listing_query_has_filter(&page->query)) {
-		api_fail(call, 503, NULL, "the director cannot filter this listing; upgrade it");
 	} else if (reader.row_count == 0 && reader.next.len > 0) {
 		page_request_again(call, &reader.next, page->query.limit);
 	} else {

@@ -104,7 +104,7 @@ static API_SCHEMA(
 	FIELD("name", STRING, "The worker's name", .required = true),
 	FIELD("jobs", INTEGER, "Jobs assigned to it", .required = true),
 	FIELD("draining", BOOL, "It is being drained", .required = true),
-	FIELD("reason_stored", BOOL, "If a reason was given: false until all nodes are upgraded"),
+	FIELD("reason_stored", BOOL, "True if a reason was given"),
 	FIELD("unfetched_results", INTEGER,
 	      "After a drain: job results that have yet to move from this worker. Repeat the "
 	      "request until it and `jobs` are 0"),

@@ -181,6 +181,7 @@ static void set_response(struct request *r, unsigned status, const char *type,
 	MHD_add_response_header(response, "Cache-Control",
 				MHD_get_response_header(response, "ETag") ? "no-cache"
 									  : "no-store");
+	MHD_add_response_header(response, "Witan-Version", WITAN_VERSION);
 	for (size_t i = 0; i < sizeof security_headers / sizeof security_headers[0]; i++)
 		MHD_add_response_header(response, security_headers[i].name,
 					security_headers[i].value);

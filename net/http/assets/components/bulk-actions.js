@@ -22,7 +22,7 @@ async function applyToAll({ path, done }, filters) {
     const page = await sendTo('POST', apiUrl(['jobs', path], { ...filters, cursor }));
     changed += page.changed.length;
     refused.push(...page.refused);
-    warnings.push(...page.warnings ?? []); // an older scheduler has none
+    warnings.push(...page.warnings);
     cursor = page.next_cursor;
   } while (cursor);
   let result = `${done} ${plural(changed, 'job')}`;

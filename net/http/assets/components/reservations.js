@@ -6,7 +6,7 @@ import { meter } from './status.js';
 /** @import { View } from '../lib/dom.js' */
 
 /**
- * An older worker reports no total.
+ * Nothing if the worker reports no total.
  * @type {(reserved: number?, total: number?, format: (value: number) => string, withMeter: boolean) => View}
  */
 function share(reserved, total, format, withMeter) {

@@ -17,9 +17,8 @@ export function workerState({ state, drained, enabled, gossip_state: gossip }) {
 
 /** @type {(worker: Worker, action: string, result: string, body?: object) => Promise<void>} */
 async function perform(worker, action, result, body) {
-  const { unfetched_results: count, reason_stored: stored } = await send('POST', ['workers', worker.id, action], body);
+  const { unfetched_results: count } = await send('POST', ['workers', worker.id, action], body);
   const text = `Worker ${worker.name} is ${result}`;
-  if (stored === false) toast('warn', 'The reason was not stored: that needs a newer version on every node');
   if (!count) toast('ok', text);
   else {
     toast('warn', `${text}. It may hold the only copy of ${plural(count, 'job result')}: `

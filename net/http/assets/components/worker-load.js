@@ -13,7 +13,7 @@ export function workerLoad(worker, measure) {
   if (!data || stale || worker.state === 'disconnected') return null;
   const percent = data.items.find(({ id }) => id === worker.id)?.[measure] ?? null;
   if (percent === null) {
-    return h('span', { class: 'muted', title: 'This takes up to a minute. Older workers report nothing.' },
+    return h('span', { class: 'muted', title: 'This takes up to a minute.' },
       'Measuring…');
   }
   return h('span', { class: 'usage' },

@@ -12,7 +12,7 @@
 #define REDUNDANT "tolerates the loss of any 1"
 #define ONE_VOTER "one voter: its loss stops everything"
 
-/* A NULL `name` omits the column, as older schedulers do. */
+/* A NULL `name` omits the column. */
 static enum health_condition read_row(const char *state, const char *survives, const char *name,
 				      uint64_t members)
 {

@@ -436,8 +436,9 @@ static void tags_are_unique_and_gated(void **state)
 		if (a->tag == 0)
 			continue;
 		assert_true(a->tag < 64 && !(used >> a->tag & 1));
-		assert_true(a->scope == OF_JOB && a->since > SCHEMA_INITIAL &&
-			    a->since <= SCHEMA_LATEST);
+		assert_true(a->scope == OF_JOB);
+		assert_true(a->since == 0 ||
+			    (a->since > SCHEMA_OLDEST && a->since <= SCHEMA_LATEST));
 		used |= UINT64_C(1) << a->tag;
 	}
 }

@@ -352,17 +352,6 @@ static void any_value_reaches_its_argument_and_variable_unchanged(void **state)
 	}
 }
 
-static void a_table_needs_schema_version_8(void **state)
-{
-	AUTO_BUFFER command = BUFFER_INIT(JOB_SIZE_MAX);
-	struct job_spec spec = spec_for(ARGV("true"), &command);
-
-	(void)state;
-	expect_rows("a\nx\n", "x\t\n");
-	assert_true(input_table_attach(&table, &spec));
-	assert_int_equal(job_spec_schema_version(&spec), 8);
-}
-
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -379,7 +368,6 @@ int main(void)
 		cmocka_unit_test(the_entrypoint_of_an_image_can_take_a_script),
 		cmocka_unit_test(a_row_that_cannot_run_is_refused_at_submission),
 		cmocka_unit_test(any_value_reaches_its_argument_and_variable_unchanged),
-		cmocka_unit_test(a_table_needs_schema_version_8),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, end_test);

@@ -19,7 +19,7 @@ static const char *const members[][6] = {
 	{"w1", "worker", "a", "alive", "tier=web,disk=ssd", "0.3.0"},
 	{"w2", "worker", "", "dead", "tier = \"web\"", "0.3.0"},
 	{"m1", "member", "b", "left", "tier=webmail", "0.3.0"},
-	{"m2", "worker", "", "left", "tier=db", "0.3.0+deb1+member"},
+	{"m2", "member", "", "left", "tier=db", "0.3.0+deb1+member"},
 };
 
 static void expect_names(const struct member_filter *filter, const char *expected)
