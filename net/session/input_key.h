@@ -6,8 +6,8 @@
  * under the shared secret. The helper is not authenticated, and nothing is encrypted: the agent can
  * still read the session and forge its output.
  *
- * The request to close has a tag too. Clients of earlier releases send none, so the helper demands
- * it only after RECORD_CLOSE_IS_TAGGED. The agent can still cut a session off, by not relaying it.
+ * The request to close has a tag too. A client may close before there is a key, so the helper
+ * demands it only after RECORD_CLOSE_IS_TAGGED. The agent can still cut a session off, by not relaying it.
  * That hangs the command up, and never ends its input: see command.h. */
 #pragma once
 

@@ -33,8 +33,8 @@ static bool is_helper(pid_t pid)
 			    strncmp(program, "/witan-image", 12) == 0));
 }
 
-/* The shell that sends the signal of `warn_before` in mixed versions. It cannot ignore SIGTERM,
- * because a cancelled job would then wait for it. */
+/* UPGRADE_FROM(0.6.0): on a worker without witan-image, its director has a shell send the signal of
+ * `warn_before`. Delete this and WARNING_TIMER_PREFIX. */
 static bool is_timer(pid_t pid)
 {
 	static const char expected[] = "/bin/sh\0-c\0" WARNING_TIMER_PREFIX;
@@ -44,19 +44,13 @@ static bool is_timer(pid_t pid)
 	return memcmp(arguments, expected, sizeof(expected)) == 0;
 }
 
-/* While a supervisor has this name, its children are the tools that pull the image. That of 0.3.0
- * keeps the name, and enters the container instead. */
+/* While a supervisor has one of these names, its children are the tools that pull the image. */
 static bool is_pulling_image(pid_t pid)
 {
-	char path[32], name[32];
-	struct stat own, other;
+	char name[32];
 
 	procfs_read_text(pid, "comm", name, sizeof(name));
-	if (strcmp(name, IMAGE_PULL_NAME "\n") == 0)
-		return true;
-	snprintf(path, sizeof(path), "/proc/%d/ns/mnt", (int)pid);
-	return strcmp(name, "witan-image\n") == 0 && stat("/proc/self/ns/mnt", &own) == 0 &&
-	       stat(path, &other) == 0 && own.st_ino == other.st_ino;
+	return strcmp(name, IMAGE_PULL_NAME "\n") == 0 || strcmp(name, IMAGE_HELPER "\n") == 0;
 }
 
 /* A helper may also have adopted orphans, which are younger. Returns 0 if there is no child. */

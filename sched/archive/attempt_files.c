@@ -11,7 +11,6 @@
 #include "core/base/minmax.h"
 #include "core/os/fd.h"
 #include "sched/archive/checkpoint.h"
-#include "sched/archive/content_digests.h"
 #include "sched/archive/create.h"
 #include "sched/archive/extract.h"
 #include "sched/archive/inputs.h"
@@ -43,13 +42,8 @@ static struct submitted_files submitted; /* a process has one attempt */
 static void find_submitted_files(struct submitted_files *files, const struct files_plan *plan)
 {
 	files->plan = plan;
-	if (plan->has_ids) {
-		files->has_upload = plan->upload_id.size > 0;
-		files->is_tree = plan->upload_id.parts_size > 0;
-	} else {
-		files->has_upload = fcntl(FILES_UPLOAD_FD, F_GETFD) >= 0;
-		files->is_tree = tree_is_offered(FILES_UPLOAD_FD);
-	}
+	files->has_upload = plan->upload_id.size > 0;
+	files->is_tree = plan->upload_id.parts_size > 0;
 }
 
 static bool open_input(struct submitted_files *files)
@@ -104,7 +98,7 @@ static bool unpack_upload(struct submitted_files *files)
 					: unpack_tree();
 		const bool is_whole = tree_await_parts();
 
-		tree_release_packs(content_digests_need_packs(files->tree, files->plan->download));
+		tree_release_packs();
 		return ok && is_whole;
 	}
 	return open_archive(files) &&
@@ -162,12 +156,6 @@ static bool compare_files(struct submitted_files *files, struct bytes patterns,
 	return ok;
 }
 
-/* After SIGTERM, the time that they take could cost the job its results. */
-static bool has_time_for_digests(void)
-{
-	return command_sigterm_us() == 0;
-}
-
 static bool write_results(struct submitted_files *files, struct earlier_results earlier,
 			  bool *complete)
 {
@@ -179,9 +167,6 @@ static bool write_results(struct submitted_files *files, struct earlier_results 
 
 	uploaded_files_init(&uploaded);
 	const bool is_compared = compare_files(files, patterns, &uploaded);
-
-	if (files->tree)
-		content_digests_compute(&uploaded, files->tree, has_time_for_digests);
 	bool ok = create_results(writer, &sources, &changed_size, complete);
 
 	if (!is_compared) /* no reason to discard the job's work */

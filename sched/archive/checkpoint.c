@@ -1,6 +1,6 @@
 /* The file of a checkpoint has the format of a RESULTS_FILE. If the job has download paths, a second
- * tar archive follows the first, with the results so far. Versions before 0.5.0 stop at the end of
- * the first, which has the checkpoint's own path. LOSS_MARKER comes between the two if an earlier
+ * tar archive follows the first, with the results so far. The first has
+ * the checkpoint's own path. LOSS_MARKER comes between the two if an earlier
  * checkpoint has dropped results. */
 #include "sched/archive/checkpoint.h"
 
@@ -127,7 +127,7 @@ static bool find_results(struct verified_file *file, struct earlier_results *ear
 	}
 	if (earlier->is_incomplete)
 		report("warning: the checkpoint lacks the result files of earlier attempts; they "
-		       "could not be saved, or their worker has an older version");
+		       "could not be saved");
 	return true;
 }
 

@@ -60,11 +60,11 @@ static void query_packs(const struct chunk_store *s, bool *is_stored)
 		ids[i] = (struct blob_id){.size = index->packs[i].size};
 		memcpy(ids[i].hash, index->packs[i].hash, BLOB_HASH_SIZE);
 	}
-	if (pack_writer_encode_list(&s->writer, ids, index->pack_count, &list) != OK ||
+	if (blob_parts_encode(ids, index->pack_count, true, &list) != OK ||
 	    blob_parts_decode(buffer_bytes(&list), &parts) != OK) {
 		buffer_clear(&list);
 		parts = (struct blob_parts){0};
-		must_ok(pack_writer_encode_list(&s->writer, ids, 0, &list));
+		must_ok(blob_parts_encode(ids, 0, true, &list));
 	}
 	cli_send(PREPARE_QUERY, buffer_bytes(&list));
 	cli_receive(answer, parts.count);
@@ -108,8 +108,8 @@ static void drop_wasteful_packs(const struct upload_index *index, uint32_t avera
 	}
 }
 
-void chunk_store_init(struct chunk_store *s, struct upload_index *previous, enum pack_format format,
-		      uint64_t upload_size, struct change_detection changes)
+void chunk_store_init(struct chunk_store *s, struct upload_index *previous, uint64_t upload_size,
+		      struct change_detection changes)
 {
 	const struct upload_index *index = &s->index;
 	bool is_reusable[BLOB_PARTS_MAX];
@@ -118,7 +118,7 @@ void chunk_store_init(struct chunk_store *s, struct upload_index *previous, enum
 	*previous = (struct upload_index){0};
 	id_map_init(&s->files_by_inode, KEYS_MAX);
 	id_map_init(&s->chunks_by_digest, KEYS_MAX);
-	pack_writer_init(&s->writer, &s->index, format, pack_average_size(upload_size));
+	pack_writer_init(&s->writer, &s->index, pack_average_size(upload_size));
 	query_packs(s, is_reusable);
 	drop_wasteful_packs(index, s->writer.average_size, is_reusable);
 	for (uint32_t i = 0; i < index->file_count; i++) {
@@ -137,21 +137,10 @@ void chunk_store_init(struct chunk_store *s, struct upload_index *previous, enum
 	}
 }
 
-/* Without heads, a chunk has the digest that a file with its content would have. */
-static struct pack_segment hash_chunk(const struct chunk_store *s, struct bytes data)
-{
-	struct pack_segment segment = {.len = (uint32_t)data.len};
-
-	if (s->writer.format == PACKS_WITH_HEADS)
-		return pack_segment_of(data);
-	crypto_generichash(segment.hash, sizeof(struct id), data.data, data.len, NULL, 0);
-	return segment;
-}
-
 static void add_chunk(struct chunk_store *s, struct bytes data, uint64_t file_offset,
 		      bool of_large_file)
 {
-	const struct pack_segment segment = hash_chunk(s, data);
+	const struct pack_segment segment = pack_segment_of(data);
 	struct indexed_chunk chunk = {
 		.digest = chunk_digest(&segment), .file_offset = file_offset, .len = segment.len};
 	const uint32_t known = id_map_find(&s->chunks_by_digest, chunk.digest);
@@ -287,8 +276,7 @@ static bool add_dense(struct chunk_store *s, struct file_reader *r, struct id *d
 	} else if (!add_data(s, r, 0, r->size)) {
 		return false;
 	}
-	*digest = s->writer.format == PACKS_WITH_HEADS ? file_digest_of_chunks(&s->index, first)
-						       : s->index.chunks[first].digest;
+	*digest = file_digest_of_chunks(&s->index, first);
 	return true;
 }
 
@@ -303,11 +291,8 @@ static bool read_file(struct chunk_store *s, struct file_reader *r,
 	/* A file system that compresses also uses fewer blocks. */
 	const bool is_sparse = r->size > PACK_ALIGNMENT && lacks_blocks &&
 			       lseek(r->fd, 0, SEEK_HOLE) < (off_t)r->size;
-	const bool needs_content_hash =
-		is_sparse || (s->writer.format == PACKS_HEADLESS && !is_one_chunk(r));
 
-	if (!(needs_content_hash ? add_hashed(s, r, &file->digest)
-				 : add_dense(s, r, &file->digest)))
+	if (!(is_sparse ? add_hashed(s, r, &file->digest) : add_dense(s, r, &file->digest)))
 		return false;
 	if (fstat(r->fd, &st) != 0)
 		return report("cannot read %s: %s", r->path, strerror(errno));

@@ -15,8 +15,8 @@ struct chunk_store {
 };
 
 /* Takes `previous`, and asks the CLI which of its packs are still stored. */
-void chunk_store_init(struct chunk_store *s, struct upload_index *previous, enum pack_format format,
-		      uint64_t upload_size, struct change_detection changes);
+void chunk_store_init(struct chunk_store *s, struct upload_index *previous, uint64_t upload_size,
+		      struct change_detection changes);
 struct file_version file_version_of(const struct stat *st);
 /* Of its device and inode. */
 struct id file_version_key(const struct file_version *version);

@@ -14,7 +14,6 @@
 
 #include "core/base/minmax.h"
 #include "sched/archive/ignore.h"
-#include "sched/archive/legacy_tar.h"
 #include "sched/archive/results_writer.h"
 #include "sched/archive/tar_writer.h"
 #include "sched/archive/upload_check.h"
@@ -30,7 +29,6 @@
 
 struct creator {
 	struct tar_writer archive;
-	struct legacy_tar *legacy; /* if set, it is written instead of `archive` */
 	struct tar_entry entry;
 	struct tar_ranges ranges; /* of `entry` */
 	/* Files may vanish or shrink, because a parallel step is still running. */
@@ -94,16 +92,7 @@ static void describe(struct creator *c, enum tar_kind kind, const char *name, co
 
 static bool write_header(struct creator *c)
 {
-	if (c->legacy)
-		return legacy_tar_begin_entry(c->legacy, &c->entry, &c->ranges);
 	return tar_writer_begin_entry(&c->archive, &c->entry, &c->ranges);
-}
-
-static bool write_data(struct creator *c, uint64_t offset, struct bytes data)
-{
-	if (c->legacy)
-		return legacy_tar_write(c->legacy, offset, data);
-	return tar_writer_write(&c->archive, data);
 }
 
 /* Lists the ranges that hold data, if the file has holes. The last range ends at the file's size,
@@ -140,7 +129,7 @@ static bool write_range(struct creator *c, int fd, const char *path, struct tar_
 
 		if (n <= 0)
 			return n == 0 || report("cannot read %s: %s", path, strerror(errno));
-		if (!write_data(c, range->offset, bytes_of(data, (size_t)n)))
+		if (!tar_writer_write(&c->archive, bytes_of(data, (size_t)n)))
 			return false;
 		range->offset += (size_t)n;
 		range->len -= (size_t)n;
@@ -228,8 +217,9 @@ static bool add_entry(struct creator *c, const FTSENT *file, const char *name)
 	case FTS_ERR:
 	case FTS_NS:
 		return read_failed(c, file->fts_path, file->fts_errno);
-	case FTS_DEFAULT: /* sockets, pipes and devices are left out */
-		report(LEFT_OUT_FORMAT, file->fts_path);
+	case FTS_DEFAULT:         /* sockets, pipes and devices are left out */
+		if (!c->uploaded) /* they have no content that results could lack */
+			report(LEFT_OUT_FORMAT, file->fts_path);
 		return file->fts_level > 0 || c->tolerate_changes;
 	default:
 		return true;
@@ -437,21 +427,6 @@ bool create_upload(int fd, char *const *paths)
 	const bool ok = creator_finish(&c, add_upload(&c, paths));
 
 	return fclose(stream) == 0 ? ok : ok && report_write_error();
-}
-
-bool create_legacy_upload(int fd, char *const *paths)
-{
-	struct creator c = {.legacy = legacy_tar_open(fd)};
-	bool ok = false;
-
-	if (c.legacy) {
-		const bool is_added = add_upload(&c, paths);
-
-		ok = legacy_tar_close(c.legacy) && is_added;
-	}
-	free(c.ranges.items);
-	close(fd);
-	return ok;
 }
 
 bool check_upload(char *const *paths, struct upload_check *check, upload_visitor *visitor,

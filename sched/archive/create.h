@@ -16,8 +16,6 @@
 
 /* Archive the NULL-terminated `paths`, except what .witanignore lists. Closes `fd`. */
 bool create_upload(int fd, char *const *paths);
-/* The same in the format of legacy_tar.h. */
-bool create_legacy_upload(int fd, char *const *paths);
 /* `st` is NULL for an entry that would make create_upload() fail. */
 typedef void upload_visitor(void *context, const char *path, const char *name,
 			    const struct stat *st);

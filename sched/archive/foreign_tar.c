@@ -45,7 +45,6 @@ static struct {
 #define X(name) __typeof__(archive_##name) *name;
 	LIBARCHIVE_FUNCTIONS(X)
 #undef X
-	void *handle;
 	bool is_loaded;
 } libarchive;
 
@@ -81,7 +80,6 @@ static bool open_library(void)
 
 	if (!library)
 		return false;
-	libarchive.handle = library;
 #define X(name)                                                                                    \
 	libarchive.name =                                                                          \
 		__extension__(__typeof__(libarchive.name)) dlsym(library, "archive_" #name);       \
@@ -111,13 +109,6 @@ static bool load_library(struct foreign_tar *t)
 			 "install it, or reinstall witan",
 			 dlerror());
 	return libarchive.is_loaded;
-}
-
-void *foreign_tar_load_library(void)
-{
-	struct foreign_tar unused = {0};
-
-	return load_library(&unused) ? libarchive.handle : NULL;
 }
 
 static la_ssize_t read_source(struct archive *archive, void *context, const void **data)

@@ -15,5 +15,3 @@ const struct tar_entry *foreign_tar_next(struct foreign_tar *tar);
 bool foreign_tar_read(struct foreign_tar *tar, struct tar_piece *piece);
 bool foreign_tar_lacks_end_blocks(const struct foreign_tar *tar);
 const char *foreign_tar_error(const struct foreign_tar *tar);
-/* A handle of libarchive for dlsym(), or NULL. */
-void *foreign_tar_load_library(void);

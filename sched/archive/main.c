@@ -8,8 +8,6 @@
  *     witan-files fingerprint DIRECTORY TABLE PATH...
  *                                              tell whether they have changed (fingerprint.h)
  *     witan-files pack DIRECTORY PATH...       write an archive to stdout
- *     witan-files pack-legacy DIRECTORY PATH...
- *                                              the same, as version 0.4.0 did (legacy_tar.h)
  *     witan-files unpack DIRECTORY PATTERNS [START END SUBMITTED]
  *                                              read one from stdin
  *     witan-files unpack-series .              unpack many, each into its own directory
@@ -18,7 +16,6 @@
  * START and END are the offsets of the entries that the job left as they were uploaded. SUBMITTED
  * is the job's submission time, in microseconds. */
 #include <errno.h>
-#include <fcntl.h>
 #include <signal.h>
 #include <sodium.h>
 #include <stdlib.h>
@@ -43,19 +40,13 @@ static bool enter(const char *directory)
 
 static bool prepare(char **argv)
 {
-	const bool is_legacy = strcmp(argv[5], PREPARE_LEGACY_FORMAT) == 0;
-	const bool is_headless =
-		is_legacy || strcmp(argv[5], pack_format_name(PACKS_HEADLESS)) == 0;
 	const struct prepare_options options = {.size_max = strtoull(argv[3], NULL, 10),
-						.format = is_headless ? PACKS_HEADLESS
-								      : PACKS_WITH_HEADS,
-						.is_legacy = is_legacy,
 						.is_retry = strcmp(argv[4], "0") != 0,
 						.rereads = strcmp(argv[1], "reread") == 0};
 
 	if (strcmp(argv[5], PREPARE_ROWS_FORMAT) == 0)
 		return enter(argv[2]) && prepare_rows(argv + 6, &options);
-	if (!is_legacy && strcmp(argv[5], pack_format_name(options.format)) != 0)
+	if (strcmp(argv[5], PREPARE_PLAIN_FORMAT) != 0)
 		return report("witan-files is of another version");
 	return enter(argv[2]) && prepare_upload(argv + 6, &options);
 }
@@ -100,8 +91,6 @@ static int supervise_job(char **argv)
 	}
 	if (!plan_take_variables(&plan.files))
 		return EXIT_RUN_FAILED;
-	if (!plan.files.only_packs && fcntl(FILES_SAVE_FD, F_GETFD) < 0) /* an older keeper */
-		plan.files.checkpoint = NULL;
 	supervise(&plan, &attempt_file_steps);
 }
 
@@ -119,9 +108,6 @@ int main(int argc, char **argv)
 	if (argc >= 4 && strcmp(argv[1], "pack") == 0)
 		return enter(argv[2]) && create_upload(STDOUT_FILENO, argv + 3) ? EXIT_OK
 										: EXIT_ERROR;
-	if (argc >= 4 && strcmp(argv[1], PACK_LEGACY_VERB) == 0)
-		return enter(argv[2]) && create_legacy_upload(STDOUT_FILENO, argv + 3) ? EXIT_OK
-										       : EXIT_ERROR;
 	if ((argc == 4 || argc == 7) && strcmp(argv[1], "unpack") == 0)
 		return unpack(argc, argv) ? EXIT_OK : EXIT_ERROR;
 	if (argc == 3 && strcmp(argv[1], UNPACK_SERIES_VERB) == 0) {

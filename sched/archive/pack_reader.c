@@ -21,7 +21,7 @@ struct pack_reader {
 	void *context;
 
 	int fd;
-	uint32_t head_size; /* 0 for a pack of version 0.4.0 or earlier */
+	uint32_t head_size; /* 0 for an older pack, which has no head */
 	bool is_raw, is_invalid;
 	uint64_t position;                   /* of the window, in the uncompressed body */
 	const struct pack_range *next, *end; /* the ranges before `next` have been delivered */

@@ -60,11 +60,9 @@ uint32_t pack_average_size(uint64_t upload_size)
 	return size;
 }
 
-void pack_writer_init(struct pack_writer *w, struct upload_index *index, enum pack_format format,
-		      uint32_t average_size)
+void pack_writer_init(struct pack_writer *w, struct upload_index *index, uint32_t average_size)
 {
 	*w = (struct pack_writer){.index = index,
-				  .format = format,
 				  .average_size = average_size,
 				  .zstd = ZSTD_createCCtx(),
 				  .trial = ZSTD_createCCtx()};
@@ -105,8 +103,6 @@ static struct bytes try_to_compress(struct pack_writer *w, struct open_pack *pac
 	must(!ZSTD_isError(len));
 	if (len > raw.len + pack->segments.len - raw.len / SAVING_DIVISOR)
 		return raw;
-	if (w->format == PACKS_HEADLESS)
-		return bytes_of(frame, len);
 	const struct pack_segment segment = pack_segment_of(bytes_of(frame, len));
 
 	buffer_clear(&pack->segments);
@@ -124,13 +120,10 @@ static void end_pack(struct pack_writer *w, struct open_pack *pack)
 	const struct bytes body = is_raw ? buffer_bytes(&pack->body) : try_to_compress(w, pack);
 	struct indexed_pack *indexed = &w->index->packs[pack->number];
 
-	if (w->format == PACKS_WITH_HEADS)
-		pack_head_encode(buffer_bytes(&pack->segments), body,
-				 is_raw ? PACK_ALIGNMENT : PACK_HEAD_ALIGNMENT, &head);
-	const struct bytes named = head.len > 0 ? buffer_bytes(&head) : body;
-
+	pack_head_encode(buffer_bytes(&pack->segments), body,
+			 is_raw ? PACK_ALIGNMENT : PACK_HEAD_ALIGNMENT, &head);
 	*indexed = (struct indexed_pack){.size = head.len + body.len, .raw_size = pack->raw_size};
-	crypto_generichash(indexed->hash, sizeof(indexed->hash), named.data, named.len, NULL, 0);
+	crypto_generichash(indexed->hash, sizeof(indexed->hash), head.data, head.len, NULL, 0);
 	send_pieces(PREPARE_PART, buffer_bytes(&head), body);
 	buffer_clear(&pack->body);
 	buffer_clear(&pack->segments);
@@ -227,12 +220,6 @@ void pack_writer_flush(struct pack_writer *w)
 {
 	end_pack(w, &w->mixed);
 	end_pack(w, &w->raw);
-}
-
-enum err pack_writer_encode_list(const struct pack_writer *w, struct blob_id *ids, uint32_t count,
-				 struct buffer *out)
-{
-	return blob_parts_encode(ids, count, w->format == PACKS_WITH_HEADS, out);
 }
 
 void pack_writer_fini(struct pack_writer *w)

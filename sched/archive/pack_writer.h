@@ -19,7 +19,6 @@ struct open_pack {
 
 struct pack_writer {
 	struct upload_index *index;
-	enum pack_format format;
 	uint32_t average_size;
 	struct open_pack raw;   /* chunks that do not compress */
 	struct open_pack mixed; /* the others; it is compressed if that pays */
@@ -29,17 +28,12 @@ struct pack_writer {
 
 /* Larger packs keep the number of parts down in a large upload. */
 uint32_t pack_average_size(uint64_t upload_size);
-void pack_writer_init(struct pack_writer *w, struct upload_index *index, enum pack_format format,
-		      uint32_t average_size);
-/* Sets the chunk's place. A raw chunk `of_large_file` is aligned, so that it can be cloned.
- * Only a head needs the hash in `segment`. */
+void pack_writer_init(struct pack_writer *w, struct upload_index *index, uint32_t average_size);
+/* Sets the chunk's place. A raw chunk `of_large_file` is aligned, so that it can be cloned. */
 void pack_writer_add(struct pack_writer *w, struct indexed_chunk *chunk,
 		     const struct pack_segment *segment, const uint8_t *data, bool of_large_file);
 /* End the open packs. Afterwards the index has the hashes of all. */
 void pack_writer_flush(struct pack_writer *w);
-/* Like blob_parts_encode(), in the writer's format. */
-MUST_USE enum err pack_writer_encode_list(const struct pack_writer *w, struct blob_id *ids,
-					  uint32_t count, struct buffer *out);
 void pack_writer_fini(struct pack_writer *w);
 
 void cli_send(enum prepare_message kind, struct bytes body);

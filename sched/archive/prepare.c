@@ -56,13 +56,13 @@ static enum store_outcome store_upload(struct upload_listing *listing,
 	AUTO_BUFFER extents = BUFFER_INIT(MANIFEST_SIZE_MAX);
 	AUTO_BUFFER root = BUFFER_INIT(BLOB_ROOT_SIZE_MAX - 1);
 
-	chunk_store_init(&store, index, options->format, listing->size, listing->changes);
+	chunk_store_init(&store, index, listing->size, listing->changes);
 	enum store_outcome outcome = store_entries(listing, &store, numbers, &count, &extents);
 
 	if (outcome == UPLOAD_STORED) {
 		chunk_store_select(&store, numbers, count, index);
-		outcome = upload_root_encode(&store.writer, index, buffer_bytes(&extents),
-					     options->size_max, &root);
+		outcome =
+			upload_root_encode(index, buffer_bytes(&extents), options->size_max, &root);
 	}
 	if (outcome == UPLOAD_STORED)
 		cli_send(PREPARE_ROOT, buffer_bytes(&root));
@@ -79,17 +79,12 @@ static bool send_listed(struct upload_listing *listing, char *const *paths,
 	struct upload_index index;
 	char cache[PATH_MAX];
 
-	upload_index_path(paths, options->format, cache);
+	upload_index_path(paths, cache);
 	upload_index_load(&index, cache);
 	if (options->rereads)
 		upload_index_forget_versions(&index);
 	const bool had_cache = index.pack_count > 0;
 
-	/* New packs differ from those of version 0.4.0, so only its cache can give the same id. */
-	if (options->is_legacy && cache[0] && !had_cache) {
-		upload_index_fini(&index);
-		return false;
-	}
 	enum store_outcome outcome = store_upload(listing, options, &index);
 
 	/* New packs hold nothing that is unused. */
@@ -125,8 +120,7 @@ bool prepare_upload(char *const *paths, const struct prepare_options *options)
 	} else if (ok &&
 		   listing.size + (uint64_t)listing.count * TAR_HEADER_BYTES <= SMALL_UPLOAD_MAX) {
 		cli_send(PREPARE_SMALL, BYTES(""));
-		ok = options->is_legacy ? create_legacy_upload(STDIN_FILENO, paths)
-					: create_upload(STDIN_FILENO, paths);
+		ok = create_upload(STDIN_FILENO, paths);
 	} else if (ok) {
 		ok = send_listed(&listing, paths, options);
 	}

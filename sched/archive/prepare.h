@@ -9,8 +9,6 @@
 
 struct prepare_options {
 	uint64_t size_max;
-	enum pack_format format;
-	bool is_legacy; /* PREPARE_LEGACY_FORMAT; fails silently if no such upload can have been made */
 	bool is_retry; /* leave out the warnings of the first try */
 	bool rereads;  /* read even the files that the cache shows as unchanged */
 };

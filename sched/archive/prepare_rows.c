@@ -229,12 +229,12 @@ static enum store_outcome store_upload(const struct row_listing *listing, uint64
 				       sizeof(uint32_t)),
 		.manifests = grow_resize(NULL, listing->group_count, sizeof(uint32_t))};
 
-	chunk_store_init(&u.store, index, PACKS_WITH_HEADS, listing->size, listing->all.changes);
+	chunk_store_init(&u.store, index, listing->size, listing->all.changes);
 	enum store_outcome outcome = store_files(&u) ? store_manifests(&u) : UPLOAD_FAILED;
 
 	if (outcome == UPLOAD_STORED) {
 		chunk_store_select(&u.store, u.numbers, u.count, index);
-		outcome = upload_root_encode(&u.store.writer, index, BYTES(""), size_max, &root);
+		outcome = upload_root_encode(index, BYTES(""), size_max, &root);
 	}
 	if (outcome == UPLOAD_STORED)
 		outcome = send_selections(&u, buffer_bytes(&root));
@@ -251,7 +251,7 @@ static enum store_outcome store_upload(const struct row_listing *listing, uint64
 /* Its packs end elsewhere than those of an ordinary upload, so it has a cache of its own. */
 static void find_cache(char *const *shared, char out[PATH_MAX])
 {
-	upload_index_path(shared, PACKS_WITH_HEADS, out);
+	upload_index_path(shared, out);
 	if (out[0])
 		text_append(out, PATH_MAX, ".rows");
 }

@@ -75,13 +75,6 @@ bool tree_load_manifest(struct tree *tree)
 	return ok && count_entries(tree);
 }
 
-bool tree_is_offered(int fd)
-{
-	struct stat st;
-
-	return fstat(fd, &st) == 0 && S_ISSOCK(st.st_mode);
-}
-
 static bool cannot_open(int errnum)
 {
 	return report("cannot open the upload: %s", strerror(errnum));
@@ -198,7 +191,7 @@ static bool receive_root(const struct blob_id *expected)
 		return false;
 	AUTO_FD root_fd = count > 0 ? fds[0] : -1;
 
-	if (!load_root(root_fd, expected->size > 0 ? expected : &root))
+	if (!load_root(root_fd, expected))
 		return false;
 	packs->fds = received.fds;
 	packs->await_part = await_part;
@@ -238,19 +231,13 @@ const struct tree *tree_receive(int fd, const struct blob_id *expected)
 	return received.is_valid ? &received.tree : NULL;
 }
 
-static void close_packs(void)
+void tree_release_packs(void)
 {
 	for (uint32_t i = 0; i < received.part_count; i++) {
 		fd_close(received.fds[received.order[i]]);
 		received.fds[received.order[i]] = -1;
 	}
 	received.tree.packs.fds = NULL;
-}
-
-void tree_release_packs(bool wanted)
-{
-	if (!wanted || received.part_count > received.fd_limit.rlim_cur / 2)
-		close_packs();
 	if (received.tried)
 		setrlimit(RLIMIT_NOFILE, &received.fd_limit);
 }

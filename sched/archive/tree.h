@@ -13,14 +13,11 @@ struct tree {
 /* `packs` has the root's parts and trailer. The caller frees the manifest, also after a failure. */
 bool tree_load_manifest(struct tree *tree);
 
-/* Whether the job's FILES_UPLOAD_FD has a tree instead of an archive. */
-bool tree_is_offered(int fd);
 /* The first call receives the tree, and later ones return the same. NULL after a failure.
- * Unless its size is 0, only the `expected` root is accepted, whichever the socket names. */
+ * Only the `expected` root is accepted, whichever the socket names. */
 const struct tree *tree_receive(int fd, const struct blob_id *expected);
 /* Wait for the last part, which allows the command of an early start to run. */
 bool tree_await_parts(void);
 /* Before the command starts: restore its limit on descriptors, and close the packs, after which
- * `packs.fds` is NULL. If they are `wanted`, they stay open unless they take over half of that limit. The
- * command never inherits them. */
-void tree_release_packs(bool wanted);
+ * `packs.fds` is NULL. */
+void tree_release_packs(void);

@@ -64,7 +64,7 @@ void upload_index_fini(struct upload_index *index)
 	*index = (struct upload_index){0};
 }
 
-void upload_index_path(char *const *paths, enum pack_format format, char out[PATH_MAX])
+void upload_index_path(char *const *paths, char out[PATH_MAX])
 {
 	crypto_generichash_state hash;
 	struct stat directory = {0};
@@ -79,8 +79,7 @@ void upload_index_path(char *const *paths, enum pack_format format, char out[PAT
 	for (; *paths; paths++)
 		crypto_generichash_update(&hash, (const uint8_t *)*paths, strlen(*paths) + 1);
 	crypto_generichash_final(&hash, key.b, sizeof(key.b));
-	if (format == PACKS_WITH_HEADS)
-		key.b[0] ^= 1;
+	key.b[0] ^= 1; /* the plain name may still hold a cache of packs without heads */
 	const size_t len = cache_directory_find("uploads", out) ? strlen(out) : 0;
 
 	if (len == 0 ||

@@ -51,9 +51,8 @@ uint32_t upload_index_add_file(struct upload_index *index, const struct indexed_
 void upload_index_forget_versions(struct upload_index *index);
 void upload_index_fini(struct upload_index *index);
 
-/* The cache file for these paths in the current directory; "" if the user has no cache directory.
- * Each format has its own, and version 0.4.0 shares that of PACKS_HEADLESS. */
-void upload_index_path(char *const *paths, enum pack_format format, char out[PATH_MAX]);
+/* The cache file for these paths in the current directory; "" if the user has no cache directory. */
+void upload_index_path(char *const *paths, char out[PATH_MAX]);
 /* `index` is empty if the file is missing or damaged. */
 void upload_index_load(struct upload_index *index, const char *path);
 /* Replaces the file at once, so concurrent uploads are safe. A failure is ignored. */

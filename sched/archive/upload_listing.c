@@ -121,8 +121,7 @@ enum store_outcome listed_entries_encode(const struct listed_entry *entries, uin
 	return pack_end(&p) == OK ? UPLOAD_STORED : UPLOAD_TOO_LARGE;
 }
 
-enum store_outcome upload_root_encode(const struct pack_writer *writer,
-				      const struct upload_index *index,
+enum store_outcome upload_root_encode(const struct upload_index *index,
 				      struct bytes manifest_extents, uint64_t size_max,
 				      struct buffer *out)
 {
@@ -134,7 +133,7 @@ enum store_outcome upload_root_encode(const struct pack_writer *writer,
 		memcpy(ids[i].hash, index->packs[i].hash, BLOB_HASH_SIZE);
 		size += ids[i].size;
 	}
-	bool fits = pack_writer_encode_list(writer, ids, index->pack_count, out) == OK &&
+	bool fits = blob_parts_encode(ids, index->pack_count, true, out) == OK &&
 		    buffer_append(out, manifest_extents) == OK && size + out->len <= size_max;
 
 	/* The list is sorted now, and extents name a pack by the start of its hash. */

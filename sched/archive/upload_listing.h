@@ -36,7 +36,6 @@ bool listed_entry_store(struct listed_entry *entry, struct chunk_store *store);
 enum store_outcome listed_entries_encode(const struct listed_entry *entries, uint32_t count,
 					 const struct chunk_store *store, struct buffer *out);
 /* The root of all packs in `index`. */
-enum store_outcome upload_root_encode(const struct pack_writer *writer,
-				      const struct upload_index *index,
+enum store_outcome upload_root_encode(const struct upload_index *index,
 				      struct bytes manifest_extents, uint64_t size_max,
 				      struct buffer *out);

@@ -241,8 +241,7 @@ bool attempt_image_join(const struct image_plan *plan)
 		return false;
 	joins_await(&job->cache, "container", &target);
 	source_drop_login();
-	if (!pulled_image_open(&job->image, &job->cache,
-			       target.key.s[0] ? target.key : source_key(&job->source)))
+	if (!pulled_image_open(&job->image, &job->cache, target.key))
 		return report("the job's container has ended");
 	if (!find_user(job) || !contents_prepare(&job->image.config, &job->user, &job->binds))
 		return false;

@@ -9,7 +9,7 @@ struct image_plan {
 	const char *entrypoint, *workdir, *owner, *user;
 	bool uses_job_directory, allows_stale, is_stale, resolver_pulls;
 	bool overlays_upload; /* see upload_overlay.h; also without an image */
-	bool is_swept; /* from 0.4.0 on, the keeper or the launcher removes abandoned roots */
+	bool is_swept;        /* the keeper or the launcher removes abandoned roots */
 	struct image_mount mounts[IMAGE_MOUNTS_MAX];
 	uint32_t mount_count;
 };

@@ -6,5 +6,5 @@
 
 /* Record the present state of the entry's IMAGE_ROOT. Sets errno on failure. */
 bool fingerprint_store(int entry_fd);
-/* False also for an entry without a record, from a version before 0.5.0. */
+/* False also for an entry without a record. */
 bool fingerprint_matches(int entry_fd);

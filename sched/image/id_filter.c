@@ -116,12 +116,13 @@ void id_filter_explain_switch(int fd)
 	/* Servers try to become root again, to verify that they cannot. */
 	if (!has_explained && id != 0) {
 		has_explained = true;
-		report("the job cannot switch to %s %u, because its container has only one user; "
-		       "start it as that user with --image-user, or see "
-		       "USERS in witan-image(1)",
-		       is_user ? "uid" : "gid", id);
+		report_hint(
+			"the job cannot switch to %s %u, because its container has only one user; "
+			"start it as that user with --image-user, or see "
+			"USERS in witan-image(1)",
+			is_user ? "uid" : "gid", id);
 		if (id_range_problem()[0])
-			report("it has only one user because %s", id_range_problem());
+			report_hint("it has only one user because %s", id_range_problem());
 	}
 	(void)ioctl(fd, SECCOMP_IOCTL_NOTIF_SEND, &response);
 }

@@ -67,14 +67,11 @@ void joins_refuse(const struct scratch *scratch)
 /* A pidfd of the container's process, or -1. */
 static int open_container_process(int root_fd, char directory[PATH_MAX])
 {
-	char pid[16] = "", cwd[48];
+	char pid[16] = "";
 
 	if (readlinkat(root_fd, PID_LINK, pid, sizeof(pid) - 1) <= 0)
 		return -1;
-	snprintf(cwd, sizeof(cwd), "/proc/%s/cwd", pid);
-	/* A container of 0.3.0 has no such link, and its process stays in that directory. */
-	if (readlinkat(root_fd, DIRECTORY_LINK, directory, PATH_MAX - 1) <= 0 &&
-	    readlink(cwd, directory, PATH_MAX - 1) <= 0)
+	if (readlinkat(root_fd, DIRECTORY_LINK, directory, PATH_MAX - 1) <= 0)
 		return -1;
 	const int pid_fd = (int)syscall(SYS_pidfd_open, strtol(pid, NULL, 10), 0);
 

@@ -6,7 +6,7 @@
 struct join_target {
 	int pid_fd;
 	char directory[PATH_MAX];
-	struct cache_key key; /* of the image or upload; empty for a container of 0.3.0 */
+	struct cache_key key; /* of the image or upload */
 };
 
 /* scratch_open() for this attempt. */

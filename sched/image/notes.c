@@ -11,7 +11,7 @@
 #include "core/os/fd.h"
 #include "sched/image/files.h"
 
-#define NOTE_PREFIX     "digest." /* as in 0.3.0, whose notes were the digests of archives */
+#define NOTE_PREFIX     "digest."
 #define NOTE_LIFETIME_S (90L * 24 * 3600)
 
 static struct fd_path note_path(const struct cache *cache, const char *key)

@@ -57,12 +57,12 @@ struct pull {
 	struct pull_error *error;
 };
 
-static bool run(const struct pull *pull, const char *const *argv, const char *progress,
+static bool run(const struct pull *pull, const char *const *argv, bool fills_directory,
 		struct buffer *output)
 {
 	return tool_run(&(struct tool_call){.argv = argv,
 					    .directory = pull->scratch.fd,
-					    .progress = progress,
+					    .fills_directory = fills_directory,
 					    .output = output},
 			pull->error);
 }
@@ -75,7 +75,7 @@ void pulled_image_release(struct pulled_image *image)
 	image->fd = -1;
 }
 
-/* Not source_key() itself: a worker may go back to 0.3.0, which expects a whole image there. */
+/* Not source_key() itself, which names the whole image in older caches. */
 static struct cache_key entry_key(const struct source *source, bool has_owners)
 {
 	const struct cache_key key = cache_key_of("image %s", source_key(source).s);
@@ -153,7 +153,7 @@ static bool save_config(struct pull *pull)
 {
 	AUTO_BUFFER text = BUFFER_INIT(IMAGE_CONFIG_MAX);
 
-	return run(pull, ARGV(SKOPEO, "inspect", "--config", ("oci:" LAYOUT)), NULL, &text) &&
+	return run(pull, ARGV(SKOPEO, "inspect", "--config", ("oci:" LAYOUT)), false, &text) &&
 	       read_config(pull, buffer_bytes(&text)) &&
 	       (file_replace_at(pull->unpacked_fd, IMAGE_CONFIG, buffer_bytes(&text)) ||
 		pull_fail_errno(pull->error, "save its configuration"));
@@ -173,8 +173,6 @@ static bool lock_registry(struct pull *pull)
 			return pull_fail_errno(pull->error, "create a directory in the cache");
 		if (tries == REGISTRY_LOCK_TRIES)
 			break;
-		if (tries == 0)
-			report("waiting for another job, which may pull some of the same layers");
 		if (!tool_pause(pull->error))
 			return false;
 	}
@@ -189,7 +187,7 @@ static bool download(struct pull *pull)
 		.argv = ARGV(SKOPEO, "--debug", "copy", "--quiet", "--remove-signatures", FAST_GZIP,
 			     source->auth_option, source->skopeo_name, ("oci:" LAYOUT)),
 		.directory = pull->scratch.fd,
-		.progress = "downloading the image",
+		.fills_directory = true,
 		.uses_registry = true,
 		.has_fallback = source->has_fallback};
 
@@ -238,7 +236,7 @@ static bool gunzip_if_needed(const struct pull *pull)
 	if (symlinkat(fd_path(pull->source->fd, "").s, pull->scratch.fd, ARCHIVE ".gz") != 0)
 		return pull_fail_errno(pull->error, "create a file in the cache");
 	source_set_archive_path(pull->source, ARCHIVE);
-	return run(pull, ARGV("gzip", "-df", (ARCHIVE ".gz")), "decompressing the image", NULL);
+	return run(pull, ARGV("gzip", "-df", (ARCHIVE ".gz")), true, NULL);
 }
 
 static bool copy_archive(struct pull *pull)
@@ -248,7 +246,7 @@ static bool copy_archive(struct pull *pull)
 	if (!run(pull,
 		 ARGV(SKOPEO, "copy", "--quiet", FAST_GZIP, pull->source->skopeo_name,
 		      ("oci:" LAYOUT)),
-		 "copying the image", NULL))
+		 true, NULL))
 		return false;
 	(void)unlinkat(pull->scratch.fd, ARCHIVE, 0);
 	return source_is_unchanged(pull->source, pull->error) && save_config(pull);
@@ -260,12 +258,12 @@ static bool decompress_zstd(const struct pull *pull)
 	if (!run(pull,
 		 ARGV(SKOPEO, "--insecure-policy", "copy", "--quiet", "--dest-decompress",
 		      ("oci:" LAYOUT), "dir:plain"),
-		 "decompressing the image", NULL))
+		 true, NULL))
 		return false;
 	if (!run(pull,
 		 ARGV(SKOPEO, "--insecure-policy", "copy", "--quiet", FAST_GZIP, "dir:plain",
 		      ("oci:" LAYOUT)),
-		 "decompressing the image", NULL))
+		 true, NULL))
 		return false;
 	tree_empty_at(pull->scratch.fd, "plain");
 	return true;
@@ -273,7 +271,7 @@ static bool decompress_zstd(const struct pull *pull)
 
 static bool read_manifest(const struct pull *pull, struct buffer *out)
 {
-	if (!run(pull, ARGV(SKOPEO, "inspect", "--raw", ("oci:" LAYOUT)), NULL, out))
+	if (!run(pull, ARGV(SKOPEO, "inspect", "--raw", ("oci:" LAYOUT)), false, out))
 		return false;
 	return out->len > 0 || pull_fail(pull->error, "its manifest is empty");
 }
@@ -353,17 +351,12 @@ static bool pull_into_scratch(struct pull *pull)
 
 static bool lock_pull(struct pull *pull, const char *key)
 {
-	if (scratch_open(pull->cache, key, false, &pull->scratch))
-		return true;
-	if (errno == EWOULDBLOCK)
-		report("waiting for another job, which pulls the same image");
 	return scratch_open(pull->cache, key, true, &pull->scratch) ||
 	       pull_fail_errno(pull->error, "create a directory in the cache");
 }
 
 static bool try_pull(struct pull *pull)
 {
-	const struct bytes name = pull->source->reference.name;
 	sigset_t termination, previous;
 
 	if (!lock_pull(pull, source_key(pull->source).s))
@@ -376,7 +369,6 @@ static bool try_pull(struct pull *pull)
 	bool ok = use_cached(pull);
 
 	if (!ok && source_open(pull->source, pull->cache, pull->error)) {
-		report("pulling %.*s (%.19s)", BYTES_ARG(name), pull->source->digest);
 		ok = pull_into_scratch(pull);
 		if (!ok)
 			source_record_failure(pull->source, pull->cache, pull->error);
@@ -396,7 +388,7 @@ bool pull_if_missing(struct source *source, const struct cache *cache, enum imag
 
 	if (use_cached(&pull))
 		return true;
-	/* 0.3.0 has kept no layers, and jobs rely on its cache to run without a registry or a login. */
+	/* An entry with one user may have no layers, but lets jobs run without a registry or a login. */
 	source->has_fallback = use_entry(&pull, false, &fallback);
 	bool ok = try_pull(&pull);
 
@@ -405,7 +397,7 @@ bool pull_if_missing(struct source *source, const struct cache *cache, enum imag
 	if (!ok && error->cause == PULL_DISK_FULL && cache_trim(cache, 0) > 0)
 		ok = try_pull(&pull);
 	if (!ok && source->has_fallback) {
-		report("warning: running the cached image with only one user: %s", error->text);
+		report_hint("the cached image ran with only one user: %s", error->text);
 		*out = fallback;
 		return true;
 	}

@@ -94,7 +94,7 @@ static bool run_umoci(const struct layer_stack *stack, const struct unpack_reque
 	const struct tool_call call = {
 		.argv = ARGV("umoci", "raw", "unpack", mode, "--image", image, root.s),
 		.directory = directory,
-		.progress = "unpacking the image",
+		.fills_directory = true,
 		.keeps_owners = stack->has_owners};
 
 	(void)fcntl(entry_fd, F_SETFD, 0);
@@ -195,7 +195,7 @@ bool stack_unpack(struct layer_stack *stack, const struct unpack_request *r, str
 		if (r->error->cause != PULL_UNEXPLAINED)
 			return false;
 		/* Without extended attributes, for example, an overlay cannot record every change. */
-		report("cannot unpack the layers separately; trying the whole image");
+		report_hint("the image's layers could not be unpacked separately");
 	}
 	return run_umoci(stack, r, r->scratch->fd, LAYOUT, r->image_fd);
 }

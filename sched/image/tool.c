@@ -119,7 +119,7 @@ static enum tool_state wait_one_tick(const struct tool_call *call, int pid_fd)
 {
 	struct pollfd exited = {.fd = pid_fd, .events = POLLIN};
 
-	if (!call->progress) /* it writes nothing */
+	if (!call->fills_directory) /* it writes nothing */
 		return poll(&exited, 1, TICK_MS) > 0 ? TOOL_EXITED : TOOL_RUNNING;
 	for (int waited_ms = 0; waited_ms < TICK_MS; waited_ms += ROOM_CHECK_MS) {
 		const bool has_exited = poll(&exited, 1, ROOM_CHECK_MS) > 0;
@@ -136,7 +136,7 @@ static enum tool_state wait_one_tick(const struct tool_call *call, int pid_fd)
 static bool watch_tool(const struct tool_call *call, int pid_fd, int err_fd,
 		       struct pull_error *error)
 {
-	const uint64_t first_size = call->progress ? tree_size(call->directory) : 0;
+	const uint64_t first_size = call->fills_directory ? tree_size(call->directory) : 0;
 	uint64_t last_size = first_size;
 	bool awaits_manifest = call->uses_registry;
 
@@ -152,12 +152,10 @@ static bool watch_tool(const struct tool_call *call, int pid_fd, int err_fd,
 		awaits_manifest = awaits_manifest && !log_has(err_fd, LOG_BLOB_REQUEST);
 		if (awaits_manifest && !keep_awaiting_manifest(err_fd, tick, error))
 			return false;
-		if (!call->progress || tick % PROGRESS_TICKS != 0)
+		if (!call->fills_directory || tick % PROGRESS_TICKS != 0)
 			continue;
 		const uint64_t size = tree_size(call->directory);
 
-		if (size > first_size && size >> 20 != last_size >> 20)
-			report("%s: %" PRIu64 " MiB", call->progress, (size - first_size) >> 20);
 		if (size > first_size + (1u << 20))
 			awaits_manifest = false; /* even if a later skopeo rewords its log */
 		idle = size == last_size ? idle : 0;
@@ -269,9 +267,8 @@ bool tool_run(const struct tool_call *call, struct pull_error *error)
 		if (error->cause != PULL_OUTAGE ||
 		    retries == (call->has_fallback ? 1 : RETRIES_MAX))
 			return false;
-		/* A lookup stays quiet, because an older director takes its first line as the reason. */
-		if (call->progress)
-			report("%s; trying again", error->text);
+		if (call->fills_directory)
+			report_hint("%s; trying again", error->text);
 		const uint32_t ticks = backoff_nth(RETRY_TICKS, retries, STALL_TICKS) +
 				       randombytes_uniform(RETRY_TICKS);
 

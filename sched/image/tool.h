@@ -1,4 +1,4 @@
-/* Runs skopeo and umoci, and shows their progress. */
+/* Runs skopeo and umoci, and stops them if they stall. */
 #pragma once
 
 #include "core/base/bytes.h"
@@ -9,7 +9,7 @@
 struct tool_call {
 	const char *const *argv;
 	int directory;         /* the working directory */
-	const char *progress;  /* if set, a label for the growing size of that directory */
+	bool fills_directory;  /* its growth counts as progress */
 	struct buffer *output; /* for stdout; may be NULL */
 	struct buffer *log;    /* likewise for stderr, which is also kept after a failure */
 	bool uses_registry;    /* the tool is `skopeo --debug`, and may have to be run again */

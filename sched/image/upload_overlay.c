@@ -86,8 +86,6 @@ static bool discard_entry(const char *key)
 	const struct timespec oldest[2] = {{0}};
 	uint8_t random[16];
 
-	report("warning: the worker's unpacked copy of the upload has changed, or is from an older "
-	       "version; unpacking it again");
 	randombytes_buf(random, sizeof(random));
 	if (renameat(cache.fd, key, cache.fd, cache_key(bytes_of(random, sizeof(random))).s) != 0)
 		return report_errno("replace the upload in the cache", "");
@@ -153,9 +151,9 @@ bool upload_overlay_create(const struct image_plan *plan, const struct overlay_u
 	if (fits && has_overlays()) {
 		ok = use_entry(key.s, upload) && mount_entry(&key);
 	} else {
-		report("warning: the job gets a copy of its upload, because %s",
-		       fits ? "overlays do not work on this worker"
-			    : "that exceeds this worker's image_cache_max");
+		report_hint("the job got a copy of its upload, because %s",
+			    fits ? "overlays do not work on this worker"
+				 : "that exceeds this worker's image_cache_max");
 		key = (struct cache_key){COPY_KEY};
 		ok = upload->unpack();
 	}

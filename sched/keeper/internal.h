@@ -68,7 +68,7 @@ struct keeper {
 	uint64_t now_us; /* of the latest step */
 	int32_t pid;
 	uint32_t capabilities;
-	bool starts_early, sends_status;
+	bool sends_status;
 	struct self_test self_test;
 	struct self_test isolation_test;
 	struct self_test launcher_test;

@@ -19,7 +19,6 @@ struct keeper *keeper_open(const struct keeper_config *config)
 	k->started_us = config->now_us;
 	k->pid = config->pid;
 	k->capabilities = config->capabilities;
-	k->starts_early = config->starts_early;
 	k->sends_status = config->sends_status;
 	k->self_test = config->self_test;
 	k->isolation_test = config->isolation_test;

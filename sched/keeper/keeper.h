@@ -39,7 +39,6 @@ struct keeper_config {
 	uint64_t now_us;
 	int32_t pid;           /* the keeper's own, reported to the agent */
 	uint32_t capabilities; /* EXEC_CAP_* bits */
-	bool starts_early;     /* the driver calls keeper_pass_parts() */
 	bool sends_status;     /* the driver sends KEEPER_STATUS */
 	/* absolute parent of the slot-N cgroups; "": no cgroups */
 	const char *cgroup;

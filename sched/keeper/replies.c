@@ -69,7 +69,7 @@ void keeper_send_inventory(struct keeper *k, struct outbox *outbox)
 							  .lease_expires_us = k->lease_expires_us,
 							  .count = keeper_attempt_count(k),
 							  .pid = k->pid,
-							  .starts_early = k->starts_early,
+							  .starts_early = true,
 							  .sends_status = k->sends_status,
 							  .capabilities = k->capabilities,
 							  .self_test = k->self_test,

@@ -118,8 +118,7 @@ const char *launch_check_hook(const struct launch_policy *policy, const struct h
 	struct hook_job job;
 
 	if (order->ticket.len == 0)
-		return "the director signed no ticket: hook_root needs schedulers of 0.5.0 or "
-		       "later";
+		return "the director signed no ticket for the hook";
 	const char *reason = check_ticket(policy, order->ticket, now_s, out);
 
 	if (reason != NULL)

@@ -4,8 +4,7 @@
 #include "core/base/text.h"
 #include "core/proto/resource_set.h"
 
-/* A worker's capacity. It is all zero for a version that predates reservations, whose
- * CPU and memory count as unlimited. */
+/* A worker's capacity. If it is all zero, CPU and memory count as unlimited. */
 struct resources {
 	uint64_t cpu_percent; /* 100 per core */
 	uint64_t memory;      /* bytes */

@@ -6,12 +6,16 @@
 #include <sodium.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <sys/mman.h>
 #include <sys/statvfs.h>
 
 #include "core/base/text.h"
 #include "sched/proto/files/job_files.h"
 
+#define HINTS_SIZE 4096u
+
 static bool has_seen_damage, has_seen_full_disk;
+static char *hints; /* shared with children; NULL: they are not held back */
 static void (*await_release)(void);
 
 void report_hold(void (*await)(void))
@@ -35,6 +39,35 @@ bool report(const char *format, ...)
 		await();
 	fprintf(stderr, "witan: %s\n", text);
 	return false;
+}
+
+void report_hints_init(void)
+{
+	void *memory =
+		mmap(NULL, HINTS_SIZE, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+
+	hints = memory == MAP_FAILED ? NULL : memory;
+}
+
+void report_hint(const char *format, ...)
+{
+	char text[HINTS_SIZE / 4];
+	va_list args;
+
+	va_start(args, format);
+	vsnprintf(text, sizeof(text), format, args);
+	va_end(args);
+	text_sanitize(text, false);
+	if (hints)
+		text_append(hints, HINTS_SIZE, "witan: %s\n", text);
+	else
+		report("%s", text);
+}
+
+void report_hints_print(void)
+{
+	if (hints)
+		fputs(hints, stderr);
 }
 
 bool report_damage(const char *what, const uint8_t *hash)

@@ -13,7 +13,7 @@ struct launcher_client;
 struct launcher_status {
 	uint32_t capabilities;
 	struct self_test test;
-	char directory[CONFIG_PATH_MAX + 1]; /* launcher_dir; "" from an older one */
+	char directory[CONFIG_PATH_MAX + 1]; /* launcher_dir, or "" */
 	char exposed_file[128];              /* see keeper_status.h */
 };
 

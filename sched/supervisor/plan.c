@@ -1,4 +1,4 @@
-/* Reads a plan. A keeper outlasts an upgrade, so every form that a release has written stays valid. */
+/* Reads a plan. A keeper outlasts an upgrade, so the previous release's form stays valid. */
 #include "sched/supervisor/plan.h"
 
 #include <stdlib.h>
@@ -134,9 +134,7 @@ bool plan_take_variables(struct files_plan *files)
 	const char *for_packer = take_variable(PACK_VARIABLE);
 	const char *text = for_job ? for_job : for_packer;
 	const char *hashes = take_variable(FILES_HASHES_VARIABLE);
-	const char *expected = take_variable(FILES_EXPECTED_VARIABLE);
 	const char *kill_after = take_variable(KILL_AFTER_VARIABLE);
-	const char *ids = hashes ? hashes : expected;
 	struct bytes rest;
 
 	if (!text || strlen(text) < 2)
@@ -144,8 +142,6 @@ bool plan_take_variables(struct files_plan *files)
 	*files = (struct files_plan){.unpack = (enum unpack_mode)text[0],
 				     .has_stdin = text[1] == 'i',
 				     .download = bytes_str(text + 2),
-				     .has_ids = ids != NULL,
-				     .signals_damage = hashes != NULL,
 				     .inputs = take_variable(INPUTS_VARIABLE),
 				     .checkpoint = take_variable(CHECKPOINT_VARIABLE),
 				     .kill_after_ms = DEFAULT_KILL_AFTER_MS,
@@ -155,12 +151,10 @@ bool plan_take_variables(struct files_plan *files)
 				     .is_private = take_variable(PRIVATE_VARIABLE) != NULL};
 	if (kill_after && !read_number(kill_after, &files->kill_after_ms))
 		return false;
-	if (!ids)
-		return true;
-	const struct bytes upload = bytes_split(bytes_str(ids), ' ', &rest);
+	if (!hashes)
+		return report(FILES_HASHES_VARIABLE " is missing");
+	const struct bytes upload = bytes_split(bytes_str(hashes), ' ', &rest);
 	const struct bytes input = bytes_split(rest, ' ', &rest);
 
-	files->signals_no_room =
-		bytes_equal(bytes_split(rest, ' ', &rest), BYTES(FILES_NO_ROOM_WORD));
 	return read_id(upload, &files->upload_id) && read_id(input, &files->stdin_id);
 }

@@ -9,10 +9,7 @@ struct files_plan {
 	enum unpack_mode unpack;
 	bool has_stdin;
 	struct bytes download; /* patterns */
-	bool has_ids;          /* workers before 0.4.0 send none */
 	struct blob_id upload_id, stdin_id;
-	bool signals_damage;    /* the worker understands FILES_DAMAGE_SIGNAL */
-	bool signals_no_room;   /* and FILES_NO_ROOM_TEXT */
 	const char *inputs;     /* the value of INPUTS_VARIABLE, or NULL */
 	const char *checkpoint; /* the value of CHECKPOINT_VARIABLE, or NULL */
 	uint64_t kill_after_ms;

@@ -150,11 +150,12 @@ void supervise(const struct job_plan *plan, const struct file_steps *files)
 
 	if (files && plan->files.only_packs)
 		pack_after_kill(plan, files);
+	report_hints_init();
 	if (plan->image.reference)
 		id_range_enter(); /* an earlier step may have left files of other users */
 	if (files && !files->prepare(plan)) {
-		const bool is_damaged = plan->files.signals_damage && report_has_seen_damage();
-		const bool lacks_room = plan->files.signals_no_room && report_has_seen_full_disk();
+		const bool is_damaged = report_has_seen_damage();
+		const bool lacks_room = report_has_seen_full_disk();
 
 		if (is_damaged || lacks_room)
 			end_mark_set(STDOUT_FILENO,
@@ -186,6 +187,8 @@ void supervise(const struct job_plan *plan, const struct file_steps *files)
 	const int status =
 		end.cause == STOP_INPUT_FAILED ? STATUS_FAILED : finish(plan, files, image, end);
 
+	if (status != 0)
+		report_hints_print();
 	if (plan->image.is_swept)
 		limit_cleanup(status,
 			      end.cause == STOP_EXITED ? CLEANUP_LIMIT : STOPPED_CLEANUP_LIMIT);

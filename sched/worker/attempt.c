@@ -115,6 +115,8 @@ static const char *job_refusal(const struct worker *w, const struct assignment *
 	if (assignment->ticket.len == 0 && assignment->user[0] != '\0' &&
 	    strcmp(assignment->user, w->user) != 0 && !w->any_user)
 		return "cannot switch user: the worker does not run as root";
+	if (w->keeper_is_outdated)
+		return NULL; /* its successor's capabilities decide, before the start */
 	return exec_options_reject_reason(&assignment->options, worker_offered_capabilities(w));
 }
 
@@ -196,14 +198,13 @@ static void store_assignment(struct spool_entry *entry, struct assignment *assig
 }
 
 /* Normally the attempt starts in this turn and the keeper records it, so the assignment is written
- * only if it has to wait. It is written first in two cases: after a disk error, so that a worker
- * with a full disk refuses jobs instead of failing them; and for an old keeper, which relies on
- * that write to create the attempt directory. */
+ * only if it has to wait. After a disk error it is written first, so that a worker with a full disk
+ * refuses jobs instead of failing them. */
 static void accept_assignment(struct worker *w, struct spool_entry *entry,
 			      struct assignment *assignment, struct bytes packed,
 			      struct outbox *outbox)
 {
-	const bool write_first = w->disk_failed || w->capabilities == 0;
+	const bool write_first = w->disk_failed;
 
 	spool_entry_move(entry, write_first ? SPOOL_WRITING : SPOOL_ACCEPTED);
 	spool_entry_move_custody(entry, CUSTODY_AGENT);
@@ -390,9 +391,6 @@ void attempt_started(struct worker *w, struct spool_entry *entry, int32_t pid,
 
 	spool_entry_move(entry, SPOOL_RUNNING);
 	entry->started_wall_us = started_wall_us;
-	/* An older keeper reports it only when the attempt exits. */
-	if (started_wall_us == 0 && !recovered)
-		entry->started_wall_us = w->wall_us;
 	/* An assignment file without a status would suggest that the attempt never started. */
 	if (entry->assignment_written && entry->write_token == 0) {
 		outbox_remove_lazy(outbox, spool_path(entry->attempt, "order").s);
@@ -589,9 +587,7 @@ static void promise_results(struct worker *w, struct spool_entry *entry, struct 
 			    struct outbox *outbox)
 {
 	if (entry->unpacked_directory.len == 0) {
-		promised_admit(&w->spool, entry, header,
-			       result_checks_are_unsupported(w) ? &w->spool_max : NULL, w->name,
-			       outbox);
+		promised_admit(&w->spool, entry, header, w->name, outbox);
 		return;
 	}
 	promised_add_unpacked(&w->spool, entry);
@@ -670,10 +666,24 @@ static bool gives_back_for_restart(const struct worker *w, const struct spool_en
 	       job_files_any(&entry->input) && !entry->has_input && !spool_has_running(&w->spool);
 }
 
+/* Such a step can run nowhere else. */
+static bool continues_in_workdir(const struct spool_entry *entry)
+{
+	struct assignment assignment;
+
+	return assignment_decode(buffer_bytes(&entry->assignment), &assignment) == OK &&
+	       assignment.run != 0 && !assignment.creates_workdir;
+}
+
 /* A no-op attempt succeeds at once. It measures scheduling overhead without process creation. */
 static void start_attempt(struct worker *w, struct spool_entry *entry, uint64_t wall_us,
 			  struct outbox *outbox)
 {
+	if (w->keeper_is_outdated) {
+		if (!continues_in_workdir(entry))
+			attempt_give_back(w, entry, KEEPER_OUTDATED_REASON, outbox);
+		return;
+	}
 	if (job_files_any(&entry->input) && !entry->has_input && !early_start_is_due(entry))
 		return;
 	if (!entry->noop && full_disk_reason(w) && !entry->ignores_full_disk) {

@@ -51,7 +51,7 @@ bool early_start_begin(struct worker *w, struct spool_entry *entry,
 {
 	if (!early_start_is_due(entry))
 		return false;
-	const bool is_possible = w->keeper_starts_early && can_be_withdrawn(w, assignment);
+	const bool is_possible = can_be_withdrawn(w, assignment);
 
 	move(entry, is_possible ? EARLY_UNPACKING : EARLY_OVER);
 	if (is_possible) /* parts may be here already, or their fetch may have failed */

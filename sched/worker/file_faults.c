@@ -1,7 +1,6 @@
 /* Recognizes an attempt whose supervisor has found its files damaged, or no room for them
  * (sched/proto/files/job_files.h). */
 #include "core/proto/rpc.h"
-#include "sched/proto/released_texts.h"
 #include "sched/worker/internal.h"
 
 /* An attempt that an earlier agent has started has no `input`, and perhaps no assignment. */
@@ -27,21 +26,9 @@ static void suspect(struct worker *w, struct job_files files)
 		w->suspect_input = files;
 }
 
-static enum file_fault find_fault(const struct spool_entry *entry)
-{
-	if (!has_signalled(entry))
-		return FILE_FAULT_NONE;
-	if (entry->file_fault != FILE_FAULT_NONE)
-		return entry->file_fault;
-	/* The keeper or the supervisor is older, and the disk may have been too full for its message. */
-	if (entry->end_reason == END_REASON_OUTPUT_LOST)
-		return FILE_FAULT_NO_ROOM;
-	return released_file_fault(buffer_bytes(&entry->err_tail));
-}
-
 void file_faults_check(struct worker *w, struct spool_entry *entry)
 {
-	const enum file_fault fault = find_fault(entry);
+	const enum file_fault fault = has_signalled(entry) ? entry->file_fault : FILE_FAULT_NONE;
 
 	if (fault == FILE_FAULT_DAMAGED) { /* the end becomes a refusal */
 		suspect(w, entry->input);

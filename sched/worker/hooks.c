@@ -372,7 +372,7 @@ struct spool_entry *hooks_take_refusal(struct worker *w, const struct hook_refus
 	return NULL;
 }
 
-/* A director before 0.5.0 does not describe the attempt, so its assignment has to do. */
+/* An attempt that was assigned before the hooks were configured has no description. */
 static struct hook_job job_of(const struct assignment *assignment)
 {
 	struct hook_job job;

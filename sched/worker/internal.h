@@ -34,6 +34,9 @@
  * version. A keeper that failed its self-test is replaced in the same way, which repeats the
  * test.
  *
+ * A keeper from before RELEASE_OLDEST_PEER is outdated. It counts as a failed self-test, so the
+ * director sends no jobs, and its running jobs need only LIST, LEASE, KILL and ACK.
+ *
  * UNREACHABLE in place of the inventory sets `keeper_problem`. The worker then stays detached, so
  * its attempts end by their lease, whose length only the director knows. It keeps asking the keeper
  * and the director, until the first answers or the second has given up all its attempts. */
@@ -43,6 +46,8 @@ enum keeper_state {
 	KEEPER_READY,
 };
 
+#define KEEPER_OUTDATED_REASON                                                                     \
+	"its keeper is from before the upgrade, and is replaced once its running jobs have ended"
 #define DISK_FULL_REASON          "the disk of its data directory is full"
 #define LAUNCHER_DISK_FULL_REASON "the disk of its launcher_dir is full"
 
@@ -156,7 +161,8 @@ struct worker {
 	 * replacement. */
 	bool has_keeper;
 	bool keeper_inherited; /* it predates this agent and may be another version */
-	bool keeper_starts_early, keeper_sends_status;
+	bool keeper_is_outdated;
+	bool keeper_sends_status;
 	struct keeper_status keeper_status;
 	struct setup_failures setup_failures;
 	bool keeper_is_old;            /* it is of another release */
@@ -185,24 +191,16 @@ static inline bool worker_epoch_is_synced(const struct worker *w)
 	       epoch_cmp(w->spool.highest_fence.epoch, w->session.highest_fence.epoch) == 0;
 }
 
-/* True if jobs with a CPU limit run here without it. A keeper without any capability is too old for
- * job options. */
+/* True if jobs with a CPU limit run here without it. */
 static inline bool worker_skips_cpu_limit(const struct worker *w)
 {
-	return w->is_cpu_limit_optional && w->capabilities != 0 &&
-	       !(w->capabilities & EXEC_CAP_CPU);
+	return w->is_cpu_limit_optional && !(w->capabilities & EXEC_CAP_CPU);
 }
 
 /* The options that a job may have here, as EXEC_CAP_* bits. */
 static inline uint32_t worker_offered_capabilities(const struct worker *w)
 {
 	return w->capabilities | (worker_skips_cpu_limit(w) ? EXEC_CAP_CPU : 0u);
-}
-
-/* Whether the director is too old to say when results expire, and to respect their quota. */
-static inline bool result_checks_are_unsupported(const struct worker *w)
-{
-	return w->session.attached && !w->result_checks.is_supported;
 }
 
 /* Check the director timeout, and send the ATTACH and lease requests that are due. */
@@ -285,9 +283,6 @@ void workdirs_turn(struct worker *w, struct outbox *outbox);
 uint64_t workdirs_deadline_us(const struct worker *w);
 
 /* --- tmpdirs.c --- */
-#define TMPDIR_OLD_KEEPER_REASON                                                                   \
-	"private_tmpdir: the previous version's keeper runs until its jobs end"
-
 uint64_t tmpdir_key(struct attempt attempt);
 struct spool_path tmpdir_path(struct attempt attempt);
 /* The attempt has no processes, and will get none. */
@@ -296,7 +291,6 @@ void tmpdir_remove(struct spool_entry *entry, struct outbox *outbox);
 void tmpdirs_load_name(struct worker *w, const char *name);
 /* After the keeper's inventory: remove those of the loaded ones whose attempts have ended. */
 void tmpdirs_reconcile(struct worker *w, struct outbox *outbox);
-bool tmpdirs_need_new_keeper(const struct worker *w);
 
 /* --- keeper_client.c --- */
 void keeper_client_handle_event(struct worker *w, const struct event *event, struct outbox *outbox);

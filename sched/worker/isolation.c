@@ -24,7 +24,7 @@ uint32_t isolation_set_launcher(struct isolation *isolation, const struct self_t
 	if (!isolation->config.as_submitter)
 		return capabilities & ~(uint32_t)EXEC_CAP_ACCOUNTS;
 	if (launcher_test->result == SELF_TEST_NONE)
-		cause = "the previous version's keeper runs until its jobs end";
+		cause = "the launcher could not be tested";
 	else if (launcher_test->result == SELF_TEST_PASSED)
 		cause = "the launcher's configuration file lacks job_account = submitter";
 	if (capabilities & EXEC_CAP_ACCOUNTS)
@@ -51,17 +51,16 @@ const char *isolation_status(const struct isolation *isolation)
 
 const struct self_test *isolation_self_test(const struct isolation *isolation)
 {
-	static const struct self_test old_keeper = {
-		.result = SELF_TEST_FAILED,
-		.detail = SELF_TEST_NO_ISOLATION
-		": the previous version's keeper runs until its jobs end"};
+	static const struct self_test untested = {.result = SELF_TEST_FAILED,
+						  .detail = SELF_TEST_NO_ISOLATION
+						  ": the keeper could not test that"};
 
 	if (!isolation_has_failed(isolation) || isolation->launch_test.result == SELF_TEST_FAILED)
 		return &isolation->launch_test;
 	if (isolation->accounts_test.result == SELF_TEST_FAILED)
 		return &isolation->accounts_test;
 	return isolation->isolation_test.result == SELF_TEST_FAILED ? &isolation->isolation_test
-								    : &old_keeper;
+								    : &untested;
 }
 
 void isolation_log(struct isolation *isolation, struct outbox *outbox)
@@ -113,6 +112,6 @@ void isolation_owner(const struct isolation *isolation, const struct assignment 
 		out[0] = '\0';
 	else if (assignment->owner[0] != '\0')
 		snprintf(out, NAME_MAX_LEN + 1, "%s", assignment->owner);
-	else /* an older director names no owner */
+	else /* absent in older records */
 		snprintf(out, NAME_MAX_LEN + 1, "job %s", id_text(assignment->attempt.job).s);
 }

@@ -6,6 +6,7 @@
 #include "core/base/backoff.h"
 #include "core/base/bytes_ops.h"
 #include "core/base/must.h"
+#include "core/proto/release.h"
 #include "sched/proto/exec/slurm_job.h"
 #include "sched/proto/messages/keeper_protocol.h"
 #include "sched/proto/messages/launcher_protocol.h"
@@ -55,9 +56,11 @@ static void request_inventory(struct worker *w, struct outbox *outbox)
 		       outbox);
 }
 
-/* Whether the keeper holds this attempt or is about to. */
-static bool needs_keeper(const struct spool_entry *entry)
+/* Whether the keeper holds this attempt or is about to. An outdated keeper is given none. */
+static bool needs_keeper(const struct worker *w, const struct spool_entry *entry)
 {
+	if (w->keeper_is_outdated && spool_entry_is_unstarted(entry))
+		return false;
 	return entry->custody == CUSTODY_KEEPER || entry->state <= SPOOL_CLOSING;
 }
 
@@ -75,7 +78,7 @@ static void replace_idle_keeper(struct worker *w, struct outbox *outbox)
 			   keeper_client_is_ready(w);
 
 	for (uint32_t i = w->spool.idle_count; replaceable && i < w->spool.count; i++)
-		replaceable = !needs_keeper(w->spool.entries[i]);
+		replaceable = !needs_keeper(w, w->spool.entries[i]);
 	if (!replaceable) {
 		w->keeper_idle_since_us = 0;
 		return;
@@ -99,19 +102,26 @@ static void replace_idle_keeper(struct worker *w, struct outbox *outbox)
 /* Returns whether the director needs to be told. */
 static bool update_self_test(struct worker *w, struct outbox *outbox)
 {
-	const struct self_test *test = isolation_self_test(&w->isolation);
+	static const struct self_test outdated = {.result = SELF_TEST_FAILED,
+						  .detail = KEEPER_OUTDATED_REASON};
+	const struct self_test *test =
+		w->keeper_is_outdated ? &outdated : isolation_self_test(&w->isolation);
 	const bool changed = strcmp(w->self_test.detail, test->detail) != 0;
 
 	w->self_test = *test;
 	if (changed && test->detail[0] == '\0')
 		outbox_log(outbox, LOG_LEVEL_INFO, "job self-test: result=%s",
 			   self_test_result_name(test->result));
+	else if (changed && w->keeper_is_outdated)
+		outbox_log(outbox, LOG_LEVEL_WARN, "worker takes no jobs: why=\"%s\"",
+			   test->detail);
 	else if (changed)
 		outbox_log(outbox,
 			   test->result == SELF_TEST_FAILED ? LOG_LEVEL_ERROR : LOG_LEVEL_WARN,
 			   "job self-test: result=%s why=\"%s\"",
 			   self_test_result_name(test->result), test->detail);
-	isolation_log(&w->isolation, outbox);
+	if (!w->keeper_is_outdated)
+		isolation_log(&w->isolation, outbox);
 	return changed;
 }
 
@@ -397,14 +407,11 @@ void keeper_client_spawn(struct worker *w, struct spool_entry *entry, struct out
 
 	must(entry->state == SPOOL_ACCEPTED);
 	must(w->keeper_state == KEEPER_READY);
+	must(!w->keeper_is_outdated);
 	must_ok(assignment_decode(buffer_bytes(&entry->assignment),
 				  &assignment)); /* validated on arrival */
 	if (isolation_has_failed(&w->isolation)) {
 		attempt_give_back(w, entry, isolation_self_test(&w->isolation)->detail, outbox);
-		return;
-	}
-	if (tmpdirs_need_new_keeper(w)) {
-		attempt_give_back(w, entry, TMPDIR_OLD_KEEPER_REASON, outbox);
 		return;
 	}
 	const char *reason = prepare_options(w, entry, &assignment);
@@ -453,8 +460,10 @@ static void record_session_refusal(struct worker *w, struct id session, const ch
 void keeper_client_spawn_session(struct worker *w, const struct spool_entry *entry,
 				 const struct assignment *assignment, struct outbox *outbox)
 {
-	const char *reason =
-		exec_options_reject_reason(&assignment->options, worker_offered_capabilities(w));
+	const char *reason = w->keeper_is_outdated
+				     ? "its keeper is from before the upgrade"
+				     : exec_options_reject_reason(&assignment->options,
+								  worker_offered_capabilities(w));
 
 	if (reason == NULL)
 		reason = isolation_refusal(&w->isolation, assignment);
@@ -576,7 +585,7 @@ static void handle_exited(struct worker *w, const struct keeper_message *message
 		entry, message->exited.end_reason,
 		end_reason_display_text(message->exited.end_reason, message->exited.reason));
 	if (entry->end_reason == END_REASON_DRAINED && entry->kill_end_reason == END_REASON_LEFT)
-		entry->end_reason = END_REASON_LEFT; /* an older keeper echoes only the text */
+		entry->end_reason = END_REASON_LEFT; /* an outdated keeper echoes only the text */
 	answer_timeout(w, entry, has_timed_out(entry), outbox);
 	attempt_ended(w, entry, outbox);
 }
@@ -644,9 +653,16 @@ static void handle_unreachable(struct worker *w, const char *problem, struct out
 			   problem);
 }
 
+/* The oldest keepers name no release. */
+static bool is_outdated(const char *release)
+{
+	return release[0] == '\0' || release_is_too_old(release);
+}
+
 static void handle_list_end(struct worker *w, const struct keeper_message *message,
 			    struct outbox *outbox)
 {
+	w->keeper_is_outdated = is_outdated(message->list_end.release);
 	w->isolation.launch_test = message->list_end.self_test;
 	w->isolation.isolation_test = message->list_end.isolation_test;
 	const uint32_t capabilities = isolation_set_launcher(
@@ -663,11 +679,7 @@ static void handle_list_end(struct worker *w, const struct keeper_message *messa
 			   "spool was damaged: recovering job state from the keeper files=%u",
 			   w->spool.torn_files);
 	w->spool.torn_files = 0;
-	w->output_server.keeper_notifies = message->list_end.version >= 2;
-	if (message->list_end.version != KEEPER_VERSION)
-		outbox_log(outbox, LOG_LEVEL_WARN,
-			   "keeper uses a different protocol version: continuing version=%u",
-			   message->list_end.version);
+	w->output_server.keeper_notifies = !w->keeper_is_outdated;
 	w->keeper_state = KEEPER_READY;
 	w->keeper_failures = 0;
 	w->may_replace_keeper = false;
@@ -675,7 +687,6 @@ static void handle_list_end(struct worker *w, const struct keeper_message *messa
 		outbox_log(outbox, LOG_LEVEL_INFO, "worker has a keeper again");
 	w->has_keeper = true;
 	w->keeper_is_old = is_old;
-	w->keeper_starts_early = message->list_end.starts_early;
 	w->keeper_sends_status = message->list_end.sends_status;
 	if (!w->keeper_sends_status)
 		w->keeper_status = (struct keeper_status){0};

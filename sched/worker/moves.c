@@ -75,7 +75,7 @@ static void add_to_request(const struct worker *w, bool takes_pending, struct re
 uint64_t moves_deadline_us(const struct worker *w)
 {
 	return w->moves.next_request_us < w->moves.until_us && w->now_us < w->moves.until_us &&
-			       w->moves.is_supported && w->session.attached
+			       w->session.attached
 		       ? w->moves.next_request_us
 		       : UINT64_MAX;
 }
@@ -148,7 +148,7 @@ void moves_handle_states(struct worker *w, const struct event *event, struct out
 
 bool moves_list_states(const struct worker *w, struct buffer *out)
 {
-	if (w->now_us >= w->moves.until_us || !w->moves.is_supported)
+	if (w->now_us >= w->moves.until_us)
 		return false;
 	for (struct promised_cursor held = {0}; promised_next(&w->spool, &held);)
 		if (buffer_append(out, bytes_of(&held.results->move_state, 1)) != OK)
@@ -181,7 +181,7 @@ bool worker_holds_results(const struct worker *w)
 
 bool worker_is_moving_results(const struct worker *w, uint64_t now_us)
 {
-	if (!w->moves.is_supported || now_us >= w->moves.answered_us + MOVE_WAIT_US)
+	if (now_us >= w->moves.answered_us + MOVE_WAIT_US)
 		return false;
 	for (struct promised_cursor held = {0}; promised_next(&w->spool, &held);)
 		if (held.results->move_state == MOVE_PENDING)

@@ -4,7 +4,6 @@
 #include "core/machine/outbox.h"
 
 struct worker_moves {
-	bool is_supported; /* by the director */
 	uint64_t until_us; /* results are moved before this time */
 	uint64_t next_request_us;
 	uint64_t answered_us;    /* of the last list of states, or the start */

@@ -30,7 +30,7 @@ void outage_deadline_apply_terms(struct worker *w, const struct lease_terms *ter
 	}
 }
 
-/* When it gets SIGTERM: UINT64_MAX for never, and 0 if an older keeper has not said. */
+/* When it gets SIGTERM: UINT64_MAX for never, and 0 if an outdated keeper has not said. */
 static uint64_t stop_time_us(const struct worker *w, const struct spool_entry *entry)
 {
 	const struct outage_deadline *outage = &entry->outage;

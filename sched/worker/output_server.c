@@ -349,13 +349,6 @@ static void finish_reads(struct output_server *server, struct output_reader *rea
 		header = (struct output_index_header){0}; /* no index, so no gaps */
 	bool out_in_gap = skip_gap(reader, STREAM_OUT, &header),
 	     err_in_gap = skip_gap(reader, STREAM_ERR, &header);
-	if ((out_in_gap || err_in_gap) && reader->request.legacy) {
-		fail_reader(server, reader,
-			    "the output was truncated by max_output; upgrade this client to read "
-			    "past the gap",
-			    outbox);
-		return;
-	}
 	if (out_in_gap || err_in_gap) {
 		set_state(server, reader, READER_DUE);
 		return;
@@ -414,8 +407,7 @@ static void send_results(struct output_server *server, struct output_reader *rea
 			   "a client reports that result files are damaged: file=%s",
 			   spool_path(attempt, RESULTS_FILE).s);
 	if (data.len > 0)
-		promised_handle_read(server->spool, &reader->request, data.len, event->wall_us,
-				     outbox);
+		promised_handle_read(server->spool, &reader->request, data.len, outbox);
 	const bool compresses = output_request_wants_compression(&reader->request,
 								 reader->purpose == PURPOSE_LOCAL);
 	AUTO_BUFFER frame = BUFFER_INIT(OUTPUT_CHUNK_MAX);

@@ -68,7 +68,7 @@ struct output_server {
 	uint64_t *last_token;                          /* shared with the worker */
 	struct spool *spool;   /* borrowed: that of the turn that started the reads */
 	block_coder *compress; /* may be NULL */
-	bool keeper_notifies;  /* the keeper supports FOLLOW */
+	bool keeper_notifies;  /* a keeper that takes FOLLOW is connected */
 };
 
 void output_server_init(struct output_server *server, uint64_t *last_token);

@@ -148,8 +148,6 @@ static void list_health(const struct worker *w, struct problem_list *list)
 	if (!w->slots_withdrawn && w->health_check.problem[0] != '\0' &&
 	    w->health_check.ended_us != 0)
 		problem_add(list, PROBLEM_UNHEALTHY, "", "%s", w->health_check.problem);
-	if (!w->slots_withdrawn && tmpdirs_need_new_keeper(w))
-		problem_add(list, PROBLEM_UNHEALTHY, "", "%s", TMPDIR_OLD_KEEPER_REASON);
 	hooks_list_problems(&w->hooks, list);
 }
 

@@ -80,21 +80,6 @@ bool promised_outputs_take(struct promised_outputs *outputs, struct attempt atte
 	return found != NULL;
 }
 
-bool promised_outputs_take_expired(struct promised_outputs *outputs, uint64_t cutoff_wall_us,
-				   struct attempt *out)
-{
-	const struct retained_output *active = retained_outputs_oldest(&outputs->active);
-	const struct retained_output *dormant = retained_outputs_oldest(&outputs->dormant);
-
-	if (active && active->ended_wall_us < cutoff_wall_us)
-		*out = retained_outputs_take(&outputs->active, active).attempt;
-	else if (dormant && dormant->ended_wall_us < cutoff_wall_us)
-		*out = take_dormant(outputs, dormant).attempt;
-	else
-		return false;
-	return true;
-}
-
 void promised_outputs_move_dormant(struct promised_outputs *outputs)
 {
 	uint32_t kept = 0;

@@ -28,8 +28,5 @@ const struct retained_output *promised_outputs_find(const struct promised_output
 /* Returns false if it has no such attempt. */
 bool promised_outputs_take(struct promised_outputs *outputs, struct attempt attempt,
 			   struct retained_output *out);
-/* Remove one that ended before `cutoff_wall_us`. Returns false if there is none. */
-bool promised_outputs_take_expired(struct promised_outputs *outputs, uint64_t cutoff_wall_us,
-				   struct attempt *out);
 /* Move the active ones that have become dormant. */
 void promised_outputs_move_dormant(struct promised_outputs *outputs);

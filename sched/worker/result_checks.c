@@ -22,11 +22,6 @@ void result_checks_fini(struct worker *w)
 	free(w->result_checks.items);
 }
 
-static bool may_ask(const struct worker *w)
-{
-	return w->session.attached && w->result_checks.is_supported;
-}
-
 uint32_t result_checks_keep_s(const struct worker *w)
 {
 	return w->output_keep_us > 0 ? (uint32_t)(w->output_keep_us / SECOND_US) : UINT32_MAX;
@@ -53,17 +48,15 @@ static void repeat_round(struct worker_result_checks *checks)
 	end_round(checks);
 }
 
-void result_checks_attached(struct worker *w, bool is_supported)
+void result_checks_attached(struct worker *w)
 {
-	w->result_checks.is_supported = is_supported;
-	w->spool.director_expires_results = is_supported;
 	w->spool.results_changed = true; /* perhaps since the attach request */
 	w->next_retention_us = 0;
 	repeat_round(&w->result_checks);
-	/* After an upgrade, the director has yet to learn which archives were fetched. */
+	/* Released archives may have been deleted by their owners while the agent was down. */
 	want_round(&w->result_checks,
 		   w->result_checks.has_attached ? CHECK_PROMISED : CHECK_STORED);
-	w->result_checks.has_attached = is_supported;
+	w->result_checks.has_attached = true;
 }
 
 /* --- Asking --- */
@@ -89,7 +82,7 @@ static bool rooms_equal(const struct result_room *a, const struct result_room *b
 
 void result_checks_send_room(struct worker *w, struct outbox *outbox)
 {
-	if (!may_ask(w) || !w->spool.results_changed)
+	if (!w->session.attached || !w->spool.results_changed)
 		return;
 	const struct result_room room = promised_room(&w->spool, w->spool_max);
 	const bool is_new = !rooms_equal(&room, &w->result_checks.room);
@@ -106,7 +99,8 @@ bool result_checks_holds_nothing(const struct worker *w)
 	       !worker_will_save_results(w);
 }
 
-/* The attach request says so too. Repeat it in each drain, because the worker may be removed then. */
+/* UPGRADE_FROM(0.6.0): only its director reads holds_nothing; delete this and `empty_move_round`. The
+ * attach request says so too. It is repeated in each drain, because the worker may be removed then. */
 static void report_if_empty(struct worker *w, struct outbox *outbox)
 {
 	struct worker_result_checks *checks = &w->result_checks;
@@ -229,19 +223,6 @@ void result_checks_ask_for_room(struct worker *w, uint64_t free_bytes)
 	w->spool.results_changed = true;
 }
 
-/* Such a director does not learn of downloads, and expects the worker to act on them. */
-static void release_sent(struct worker *w, struct outbox *outbox)
-{
-	const struct promised_cursor start = {.skips_dormant = true};
-
-	for (struct promised_cursor held = start; promised_next(&w->spool, &held);) {
-		if (held.results->state != RESULT_SENT)
-			continue;
-		promised_release(&w->spool, &held, outbox);
-		held = start; /* a release invalidates it */
-	}
-}
-
 void result_checks_turn(struct worker *w, struct outbox *outbox)
 {
 	struct worker_result_checks *checks = &w->result_checks;
@@ -249,16 +230,12 @@ void result_checks_turn(struct worker *w, struct outbox *outbox)
 	if (!w->session.attached)
 		return;
 	if (w->spool.results_changed) {
-		if (!checks->is_supported)
-			release_sent(w, outbox);
 		result_checks_send_room(w, outbox);
 		want_round(checks, CHECK_OVERDUE);
 		checks->next_overdue_us =
 			min_u64(checks->next_overdue_us, w->now_us + OVERDUE_INTERVAL_US);
 		w->spool.results_changed = false;
 	}
-	if (!checks->is_supported)
-		return;
 	report_if_empty(w, outbox);
 	if (checks->answer_due_us != 0 && w->now_us >= checks->answer_due_us)
 		repeat_round(checks);
@@ -284,7 +261,7 @@ uint64_t result_checks_deadline_us(const struct worker *w)
 
 	if (w->session.attached && w->spool.results_changed)
 		return w->now_us;
-	if (!may_ask(w))
+	if (!w->session.attached)
 		return UINT64_MAX;
 	return checks->answer_due_us != 0 ? checks->answer_due_us : checks->next_overdue_us;
 }
@@ -381,6 +358,6 @@ void worker_release_results(struct worker *w, struct outbox *outbox)
 					      .is_input = oldest.results->is_input};
 		promised_release(&w->spool, &oldest, outbox);
 	}
-	if (frame.count > 0 && may_ask(w))
+	if (frame.count > 0 && w->session.attached)
 		send_checks(w, &frame, outbox);
 }

@@ -13,7 +13,6 @@ struct room_offer {
 };
 
 struct worker_result_checks {
-	bool is_supported;       /* by the director */
 	struct result_room room; /* as the director knows it */
 	enum check_scope wanted; /* for the next round */
 	uint64_t next_overdue_us, next_promised_us;
@@ -35,7 +34,7 @@ struct worker;
 void result_checks_fini(struct worker *w);
 /* No archive is promised, or about to be saved. */
 bool result_checks_holds_nothing(const struct worker *w);
-void result_checks_attached(struct worker *w, bool is_supported);
+void result_checks_attached(struct worker *w);
 void result_checks_handle_states(struct worker *w, const struct event *event,
 				 struct outbox *outbox);
 /* Call before reporting the end of an attempt, which lets the director send the next job. */

@@ -42,12 +42,6 @@ static uint32_t evict_outputs(struct worker *w, uint64_t cutoff_wall_us, uint64_
 		outbox_remove_lazy(outbox, spool_path(attempt, "").s);
 		count++;
 	}
-	while (count < EVICTIONS_MAX && result_checks_are_unsupported(w) &&
-	       spool_expire_promised(&w->spool, cutoff_wall_us, &attempt)) {
-		outbox_remove_lazy(outbox, spool_path(attempt, "").s);
-		output_retention_log_expiry(attempt, outbox);
-		count++;
-	}
 	return count;
 }
 

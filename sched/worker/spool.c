@@ -444,11 +444,6 @@ bool spool_evict_next(struct spool *s, uint64_t cutoff_wall_us, uint64_t bytes_m
 	return true;
 }
 
-bool spool_expire_promised(struct spool *s, uint64_t cutoff_wall_us, struct attempt *out)
-{
-	return promised_outputs_take_expired(&s->promised, cutoff_wall_us, out);
-}
-
 uint64_t spool_oldest_end_us(const struct spool *s)
 {
 	const struct spool_entry *idle = oldest_idle(s);

@@ -226,13 +226,12 @@ struct spool {
 	/* Older attempts that have left the table. */
 	struct evictable_outputs evictable;
 	struct promised_outputs promised;
-	bool has_counted_deliveries;   /* an archive may be DELIVERY_COUNTED */
-	bool has_new_delivery;         /* cleared by disk_space.c */
-	bool is_loading;               /* `promised` is not sorted yet */
-	bool results_changed;          /* one has changed its state; cleared by result_checks.c */
-	bool director_expires_results; /* as the last one that the worker attached to did */
-	struct fence highest_fence;    /* the value on disk */
-	uint32_t torn_files;           /* damaged files found at startup */
+	bool has_counted_deliveries; /* an archive may be DELIVERY_COUNTED */
+	bool has_new_delivery;       /* cleared by disk_space.c */
+	bool is_loading;             /* `promised` is not sorted yet */
+	bool results_changed;        /* one has changed its state; cleared by result_checks.c */
+	struct fence highest_fence;  /* the value on disk */
+	uint32_t torn_files;         /* damaged files found at startup */
 	struct buffer scratch;
 };
 
@@ -273,8 +272,6 @@ const struct retained_output *spool_find_retained(const struct spool *s, struct 
  * older output. The total can therefore reach twice `bytes_max`. */
 bool spool_evict_next(struct spool *s, uint64_t cutoff_wall_us, uint64_t bytes_max,
 		      uint64_t fresh_wall_us, struct attempt *out);
-/* The same for promised results, by age alone. Call it after spool_evict_next(). */
-bool spool_expire_promised(struct spool *s, uint64_t cutoff_wall_us, struct attempt *out);
 /* When the oldest output that spool_evict_next() can return has ended; UINT64_MAX if there is none. */
 uint64_t spool_oldest_end_us(const struct spool *s);
 

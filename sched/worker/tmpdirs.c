@@ -72,8 +72,3 @@ void tmpdirs_reconcile(struct worker *w, struct outbox *outbox)
 	}
 	w->tmpdirs.count = 0;
 }
-
-bool tmpdirs_need_new_keeper(const struct worker *w)
-{
-	return w->tmpdirs.are_wanted && w->has_keeper && !(w->capabilities & EXEC_CAP_TMPDIR);
-}

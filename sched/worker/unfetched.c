@@ -216,25 +216,8 @@ static struct result_usage count_usage(const struct spool *s, enum counted count
 	return usage;
 }
 
-/* The limit that refuses `bytes` more for `owner`, or NULL. */
-static const char *exceeded_limit(const struct spool *s, uint32_t owner, uint64_t bytes,
-				  const uint64_t *spool_max)
-{
-	if (!spool_max)
-		return count_usage(s, COUNT_ALL, NULL).count >= SPOOL_PROMISED_MAX ? "spool_max"
-										   : NULL;
-	struct result_usage total = count_usage(s, COUNT_FOR_QUOTA, NULL);
-	struct result_usage own = count_usage(s, COUNT_FOR_QUOTA, &owner);
-
-	own.bytes += bytes;
-	total.bytes += bytes;
-	if (result_usage_fills_owner(own, *spool_max))
-		return "your share of spool_max";
-	return result_usage_fills_total(total, *spool_max) ? "spool_max" : NULL;
-}
-
-static void refuse(struct spool_entry *entry, uint64_t size, const char *limit,
-		   const char *worker_name, struct outbox *outbox)
+static void refuse(struct spool_entry *entry, uint64_t size, const char *worker_name,
+		   struct outbox *outbox)
 {
 	stored_result_move(&entry->results, RESULT_REFUSED);
 	if (entry->code == 0)
@@ -243,8 +226,9 @@ static void refuse(struct spool_entry *entry, uint64_t size, const char *limit,
 	if (entry->end_reason == END_REASON_NONE) {
 		entry->end_reason = END_REASON_OTHER;
 		snprintf(entry->reason, sizeof(entry->reason),
-			 "result files refused: no room in %.23s; see `witan node results %.44s`",
-			 limit, worker_name);
+			 "result files refused: no room in spool_max; see `witan node results "
+			 "%.44s`",
+			 worker_name);
 	}
 	outbox_log(outbox, LOG_LEVEL_WARN,
 		   "result files refused: no room in spool_max: job=%s size=%s",
@@ -282,8 +266,7 @@ struct id promised_find_unpacked(const struct spool *s)
 
 void promised_add_checkpoint(struct spool *s, struct spool_entry *entry, struct outbox *outbox)
 {
-	/* A director before 0.5.0 would never release it. */
-	if (!s->director_expires_results || stored_result_is_promised(&entry->results))
+	if (stored_result_is_promised(&entry->results))
 		return;
 	if (entry->results.end == 0)
 		entry->results.end = UINT64_MAX; /* the status records a promise by a nonzero end */
@@ -291,7 +274,7 @@ void promised_add_checkpoint(struct spool *s, struct spool_entry *entry, struct 
 }
 
 void promised_admit(struct spool *s, struct spool_entry *entry, struct bytes header,
-		    const uint64_t *spool_max, const char *worker_name, struct outbox *outbox)
+		    const char *worker_name, struct outbox *outbox)
 {
 	const uint64_t size = results_archive_size(header);
 
@@ -300,14 +283,11 @@ void promised_admit(struct spool *s, struct spool_entry *entry, struct bytes hea
 	const uint64_t changed_size = get_u64(header.data + RESULTS_CHANGED_OFFSET);
 
 	release_superseded(s, entry, outbox);
-	const char *limit =
-		exceeded_limit(s, entry->results.owner, entry->disk_bytes + size, spool_max);
+	const bool is_full = count_usage(s, COUNT_ALL, NULL).count >= SPOOL_PROMISED_MAX;
 
-	if (limit && changed_size > 0) {
-		refuse(entry, size, limit, worker_name, outbox);
-		return;
-	}
-	if (limit)
+	if (is_full && changed_size > 0)
+		refuse(entry, size, worker_name, outbox);
+	else if (is_full)
 		entry->disk_bytes += size;
 	else
 		promised_add(s, entry, header);
@@ -455,9 +435,8 @@ struct result_usage promised_usage(const struct spool *s)
 
 /* --- Reads --- */
 
-/* A director before 0.5.0 lets the worker expire archives, so for it the age restarts. */
 static void keep_for_dependent(struct spool *s, struct attempt attempt, uint64_t end,
-			       uint64_t wall_us, struct outbox *outbox)
+			       struct outbox *outbox)
 {
 	struct spool_entry *entry = spool_find(s, attempt);
 	struct retained_output output;
@@ -474,11 +453,8 @@ static void keep_for_dependent(struct spool *s, struct attempt attempt, uint64_t
 		result->end = end;
 	if (result->state == RESULT_NONE || result->state == RESULT_RELEASED)
 		change_state(s, attempt, result, RESULT_PROMISED, outbox);
-	if (entry)
-		return;
-	if (!s->director_expires_results)
-		output.ended_wall_us = wall_us;
-	promised_outputs_add(&s->promised, &output);
+	if (!entry)
+		promised_outputs_add(&s->promised, &output);
 }
 
 /* NULL unless the attempt's archive is promised. */
@@ -516,13 +492,12 @@ static void handle_download(struct spool *s, const struct output_request *reques
 }
 
 void promised_handle_read(struct spool *s, const struct output_request *request, size_t len,
-			  uint64_t wall_us, struct outbox *outbox)
+			  struct outbox *outbox)
 {
 	struct promised_cursor held;
 
 	if (request->use == RESULTS_KEEP)
-		keep_for_dependent(s, request->attempt, request->offset[STREAM_OUT], wall_us,
-				   outbox);
+		keep_for_dependent(s, request->attempt, request->offset[STREAM_OUT], outbox);
 	else if (request->use == RESULTS_RELEASE && promised_find(s, request->attempt, &held))
 		promised_release(s, &held, outbox);
 	else if (request->use == RESULTS_FETCH)

@@ -13,10 +13,10 @@
 #include "sched/worker/spool.h"
 
 /* Promise the results of an attempt that has just ended. `header` is the start of RESULTS_FILE. They
- * may exceed the quota, unless `spool_max` is given for a director that would keep sending jobs. A
- * refusal fails the attempt, with a reason that names `worker_name`. */
+ * may exceed the quota, but not SPOOL_PROMISED_MAX. A refusal fails the attempt, with a reason that
+ * names `worker_name`. */
 void promised_admit(struct spool *s, struct spool_entry *entry, struct bytes header,
-		    const uint64_t *spool_max, const char *worker_name, struct outbox *outbox);
+		    const char *worker_name, struct outbox *outbox);
 /* The same without any limit, for an archive that is found after its status was lost. */
 void promised_add(struct spool *s, struct spool_entry *entry, struct bytes header);
 /* The same for files that could not be packed. A release deletes them, since nobody can fetch them. */
@@ -27,7 +27,7 @@ struct id promised_find_unpacked(const struct spool *s);
 void promised_add_checkpoint(struct spool *s, struct spool_entry *entry, struct outbox *outbox);
 /* Apply the `use` of a request for which `len` bytes were sent. */
 void promised_handle_read(struct spool *s, const struct output_request *request, size_t len,
-			  uint64_t wall_us, struct outbox *outbox);
+			  struct outbox *outbox);
 /* Does nothing unless the attempt's archive is promised. */
 void promised_mark_delivered(struct spool *s, struct attempt attempt, struct outbox *outbox);
 /* The state of the attempt's archive; RESULT_NONE for an unknown attempt. */

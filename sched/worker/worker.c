@@ -118,8 +118,6 @@ static const char *blocking_problem(const struct worker *w)
 		return "";
 	if (full_disk_reason(w))
 		return full_disk_reason(w);
-	if (tmpdirs_need_new_keeper(w))
-		return TMPDIR_OLD_KEEPER_REASON;
 	return w->hooks.problem[0] != '\0' ? w->hooks.problem : w->health_check.problem;
 }
 
@@ -175,7 +173,7 @@ static enum held_state held_state(const struct spool_entry *entry)
 									      : HELD_ACCEPTED;
 }
 
-/* Other problems travel as the self-test's result, which directors of earlier releases show too. */
+/* Other problems travel as the self-test's result. */
 static struct self_test advertised_test(const struct worker *w)
 {
 	struct self_test test = {
@@ -229,6 +227,7 @@ static void send_attach(struct worker *w, const struct peer *to, struct outbox *
 	request->highest_fence = w->session.highest_fence;
 	w->result_checks.room = promised_room(&w->spool, w->spool_max);
 	request->result_room = w->result_checks.room;
+	/* UPGRADE_FROM(0.6.0): only its director reads holds_nothing. */
 	request->holds_nothing = result_checks_holds_nothing(w);
 	request->lacks_keeper = keeper_client_has_problem(w);
 	if (request->lacks_keeper) {
@@ -391,14 +390,12 @@ static void adopt_unstarted(struct worker *w)
 			w->spool.entries[i]->epoch = w->session.highest_fence.epoch;
 }
 
-/* A director before 0.5.0 accepts the worker instead of answering, which leaves only the spool to
- * go by. */
 static void handle_keeper_query_response(struct worker *w, const struct peer *from,
 					 const struct attach_response *response)
 {
 	if (!session_handle_query_response(&w->session, from, response, holds_attempts(w)))
 		return;
-	if (response->has_no_attempts || (response->accepted && spool_used_slots(&w->spool) == 0))
+	if (response->has_no_attempts)
 		keeper_client_allow_replacement(w);
 }
 
@@ -429,8 +426,7 @@ static void handle_attach_response(struct worker *w, const struct event *event,
 			session_detach(&w->session, w->now_us);
 		break;
 	case SESSION_ATTACHED:
-		w->moves.is_supported = response.moves_results;
-		result_checks_attached(w, response.checks_results);
+		result_checks_attached(w);
 		if (w->idle.withdrawn_us == 0)
 			w->idle.since_us = w->now_us;
 		adopt_unstarted(w);
@@ -438,10 +434,6 @@ static void handle_attach_response(struct worker *w, const struct event *event,
 		if (response.registered && !w->registered) {
 			w->registered = true;
 			outbox_log(outbox, LOG_LEVEL_INFO, "registered runner with database");
-			if (w->joins_drained && !response.knows_joins_drained)
-				outbox_log(outbox, LOG_LEVEL_WARN,
-					   "the director is too old for join_drained; run `witan "
-					   "node drain` for this worker");
 		}
 		log_director(w, outbox);
 		if (response.config_diff[0] != '\0')

@@ -89,13 +89,9 @@ void children_set_rlimits(struct children *c, const struct job_rlimits *configur
 
 uint32_t children_capabilities(const struct children *c)
 {
-	return controllers_capabilities(&c->controllers) | EXEC_CAP_MEMORY | EXEC_CAP_SECRETS |
-	       EXEC_CAP_LARGE_JOBS | EXEC_CAP_SESSIONS | EXEC_CAP_LEASE_TERMS | EXEC_CAP_TMPDIR |
-	       EXEC_CAP_SET_TIMEOUT | EXEC_CAP_CONFIRM_TIMEOUT | image_helper_capabilities() |
-	       (files_helper_is_installed()
-			? EXEC_CAP_FILES | EXEC_CAP_UPLOAD_PARTS | EXEC_CAP_PACK_HEADS |
-				  EXEC_CAP_INPUTS | EXEC_CAP_CHECKPOINTS | EXEC_CAP_EXACT_PATHS
-			: 0);
+	return controllers_capabilities(&c->controllers) | EXEC_CAP_MEMORY | EXEC_CAPS_ALWAYS |
+	       image_helper_capabilities() |
+	       (files_helper_is_installed() ? EXEC_CAP_FILES | EXEC_CAPS_WITH_FILES : 0);
 }
 
 static void child_free(struct children *c, struct child *child)

@@ -545,7 +545,6 @@ static bool daemon_init(struct keeper_daemon *d, const struct options *options,
 					.cgroup = cgroup->path,
 					.self_test = test,
 					.isolation_test = isolation_test,
-					.starts_early = true,
 					.sends_status = true,
 					.capabilities = children_capabilities(d->children)});
 	d->agent_fd = -1;

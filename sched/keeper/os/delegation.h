@@ -31,7 +31,7 @@ void delegation_release(const struct delegation *d);
 /* For a keeper that is alone in a delegated unit: move into a leaf, and give the unit's group to
  * that user. */
 struct delegation delegation_claim(uid_t uid, gid_t gid);
-/* For the agent. Version 0.1.0 enabled the cpu and pids controllers in the agent's own group. That
- * makes it a threaded domain, whose children can hold no process, not even systemd's ExecReload.
- * Undo it. */
+/* For the agent. The jobs of an outdated keeper can keep the agent's own group alive, with the cpu and
+ * pids controllers enabled. That makes it a threaded domain, whose children can hold no process, not
+ * even systemd's ExecReload. Undo it. */
 void delegation_repair(void);

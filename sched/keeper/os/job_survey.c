@@ -25,7 +25,6 @@ static size_t size_of_survey(uint32_t count)
 	return sizeof(struct job_survey) + count * sizeof(struct surveyed_job);
 }
 
-/* An older launcher closes the connection instead. */
 static bool ask_launcher(const struct children *c, int fd, const struct child *child,
 			 struct tree_usage *usage)
 {

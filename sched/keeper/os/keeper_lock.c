@@ -181,7 +181,7 @@ static bool report_unobservable(char problem[SELF_TEST_DETAIL_MAX])
 	return false;
 }
 
-/* A keeper before 0.5.0 has only a pid file, which it removes when it exits. */
+/* An outdated keeper may have only a pid file, which it removes when it exits. */
 static bool check_pid_file(const char *data_dir, char problem[SELF_TEST_DETAIL_MAX])
 {
 	char path[PATH_SIZE], text[WORD_SIZE];

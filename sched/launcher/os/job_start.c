@@ -211,9 +211,7 @@ static const char **build_environment(const struct job_starter *s,
 				      .home = user->home,
 				      .lang = "C.UTF-8",
 				      .image_cache_max = launch->order.image_cache_max,
-				      .kill_after_ms = launch->order.has_kill_after
-							       ? launch->order.kill_after_ms
-							       : DEFAULT_KILL_AFTER_MS,
+				      .kill_after_ms = launch->order.kill_after_ms,
 				      .has_gpus = launch->order.has_gpus};
 	AUTO_BUFFER packed = BUFFER_INIT(KEEPER_FRAME_MAX);
 

@@ -320,7 +320,7 @@ int supervisor_main(int fd, const char *config_path)
 		if (wait_for_event(&s, true, -1))
 			handle_request(&s);
 	job_give_up_packer(&s.starter);
-	/* The main process of 0.3.0 stops emptying the trash once the file has a later setting. */
+	/* The main process can be of any age, and may be unable to read today's settings. */
 	if (s.was_probed && program_was_replaced(getppid()))
 		workdirs_become_cleaner(&s.starter.workdirs);
 	workdirs_close(&s.starter.workdirs);

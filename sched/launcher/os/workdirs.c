@@ -24,10 +24,10 @@
 #define PRIVATE_MODE    0700
 #define WORKDIR_PATTERN "*-*-*-*-*.[0-9]*"
 #define PRIVATE_PATTERN WORKDIR_PATTERN ".*"
-/* Supervisors of earlier releases outlive an upgrade. They neither add their pid nor lock. */
+/* Only these name a supervisor. Other private workdirs may be in use by an outdated keeper's jobs. */
 #define OWNED_PATTERN  PRIVATE_PATTERN ".*"
 #define TMPDIR_PATTERN "tmp.[0-9]*"
-/* Without dots, so that the main process of an earlier release takes it for no workdir. */
+/* Without dots, so that it matches no workdir's pattern. */
 #define KEPT_PREFIX UNPACKED_DIRECTORY "_"
 
 static int open_or_create(int parent_fd, const char *name, mode_t mode)

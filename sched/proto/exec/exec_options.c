@@ -157,36 +157,16 @@ bool exec_options_use_image_cache(const struct exec_options *options)
 	return options->image.reference[0] || options->supervision.overlays_upload;
 }
 
-uint32_t exec_options_path_capabilities(const struct job_files *files, bool has_checkpoint)
-{
-	const struct bytes download = files->download;
-	const bool has_inputs = files->inputs.text.len > 0;
-	uint32_t required = has_checkpoint ? EXEC_CAP_FILES | EXEC_CAP_CHECKPOINTS : 0u;
-
-	if (has_inputs || (download.len > 0 && memmem(download.data, download.len, "**", 2)))
-		required |= EXEC_CAP_INPUTS;
-	if (has_checkpoint && (has_inputs || files->upload.size > 0))
-		required |= EXEC_CAP_EXACT_PATHS;
-	if (has_inputs && job_inputs_may_match(download))
-		required |= EXEC_CAP_EXACT_PATHS;
-	return required;
-}
-
 uint32_t exec_options_required_capabilities(const struct exec_options *options)
 {
 	return (options->limits.memory ? EXEC_CAP_MEMORY : 0u) |
 	       (options->limits.cpu_percent ? EXEC_CAP_CPU : 0u) |
 	       (options->limits.processes ? EXEC_CAP_PROCESSES : 0u) |
 	       (job_files_any(&options->files) ? EXEC_CAP_FILES : 0u) |
-	       (options->session.kind != SESSION_NONE ? EXEC_CAP_SESSIONS : 0u) |
-	       (options->files.upload.parts_size > 0 ? EXEC_CAP_UPLOAD_PARTS : 0u) |
-	       (blob_parts_have_heads(&options->files.upload) ? EXEC_CAP_PACK_HEADS : 0u) |
+	       (options->files.checkpoint.path.len > 0 ? EXEC_CAP_FILES : 0u) |
 	       (options->image.reference[0] ? EXEC_CAPS_IMAGE : 0u) |
 	       (options->image.user[0] || options->image.pull ? EXEC_CAP_SUPERVISION : 0u) |
-	       (supervision_any(&options->supervision) ? EXEC_CAP_SUPERVISION : 0u) |
-	       exec_options_path_capabilities(&options->files,
-					      options->files.checkpoint.path.len > 0) |
-	       (options->secrets.len > 0 || options->secrets_omitted ? EXEC_CAP_SECRETS : 0u);
+	       (supervision_any(&options->supervision) ? EXEC_CAP_SUPERVISION : 0u);
 }
 
 uint32_t exec_capabilities_missing(uint32_t required, uint32_t offered)
@@ -198,37 +178,20 @@ uint32_t exec_capabilities_missing(uint32_t required, uint32_t offered)
 	return missing;
 }
 
-/* A busy worker keeps its old keeper after an upgrade. */
-#define UPGRADE_ADVICE "; upgrade it, then drain it if it is never idle"
-
 const char *exec_options_reject_reason(const struct exec_options *options, uint32_t capabilities)
 {
 	const uint32_t missing = exec_capabilities_missing(
 		exec_options_required_capabilities(options), capabilities);
 
-	if (missing & (EXEC_CAP_FILES | EXEC_CAP_UPLOAD_PARTS))
-		return "cannot transfer files: witan-files is not installed on the worker, or its "
-		       "version is too old";
-	if (missing & EXEC_CAP_PACK_HEADS)
-		return "the worker's version cannot read the job's upload" UPGRADE_ADVICE;
-	if (missing & EXEC_CAP_SESSIONS)
-		return "the worker's version does not support terminals" UPGRADE_ADVICE;
+	if (missing & EXEC_CAP_FILES)
+		return "cannot transfer files: witan-files is not installed on the worker";
 	if (missing & EXEC_CAPS_IMAGE)
 		return missing & EXEC_CAP_IMAGE_TOOLS ? "the worker " LACKS_IMAGE_TOOLS
 						      : "the worker " LACKS_IMAGE_KERNEL;
 	if (missing & EXEC_NO_IMAGE_WITH_FILES)
 		return "the worker " LACKS_IMAGE_WITH_FILES;
-	if (missing & EXEC_CAP_INPUTS)
-		return "the worker's version does not support --input or `**`" UPGRADE_ADVICE;
-	if (missing & EXEC_CAP_CHECKPOINTS)
-		return "the worker's version does not support --checkpoint" UPGRADE_ADVICE;
-	if (missing & EXEC_CAP_EXACT_PATHS)
-		return "the worker's version would mix the job's files with its "
-		       "input" UPGRADE_ADVICE;
 	if (missing & EXEC_CAP_SUPERVISION)
-		return "the worker lacks witan-image, or runs an older version" UPGRADE_ADVICE;
-	if (missing && capabilities == 0)
-		return "the worker's version does not support limits or secrets; upgrade it";
+		return "the worker lacks witan-image";
 	if (missing & EXEC_CAP_MEMORY)
 		return "cannot enforce --memory on this worker";
 	if (missing & EXEC_CAP_CPU)
@@ -236,7 +199,7 @@ const char *exec_options_reject_reason(const struct exec_options *options, uint3
 	if (missing & EXEC_CAP_PROCESSES)
 		return "cannot enforce --processes: the worker has no delegated cgroup (see "
 		       "job_cgroup)";
-	return missing ? "the worker does not support secrets" : NULL;
+	return NULL;
 }
 
 void exec_options_encode(struct pack *p, const struct exec_options *options, struct bytes command)

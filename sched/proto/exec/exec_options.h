@@ -1,9 +1,8 @@
 /* Execution options of a job: resource limits and secrets, and their encoding.
  *
- * Options are a trailing field of ASSIGNMENT and of the keeper's SPAWN. A version that predates
- * them would skip the field and run the job without its limits. To prevent that, the command moves
- * inside the options whenever one is set, and the original command field is left empty, which such
- * a version rejects.
+ * Options are a trailing field of ASSIGNMENT and of the keeper's SPAWN. Whenever one is set, the
+ * command moves inside the options, and the message's own command field is left empty. So a reader
+ * that skips the options cannot run the job without its limits.
  *
  * Encoding: one array of tag, value, tag, value, ... with ascending tags, empty if no option is
  * set. An unknown tag is ERR_VERSION. */
@@ -49,43 +48,51 @@ enum {
 	EXEC_CAP_MEMORY = 1,
 	EXEC_CAP_CPU = 2,
 	EXEC_CAP_PROCESSES = 4,
-	EXEC_CAP_SECRETS = 8,
-	/* Over ARGV_MAX arguments or JOB_TEXT_MAX bytes, and WITAN_LINE. */
-	EXEC_CAP_LARGE_JOBS = 1024,
-	EXEC_CAP_FILES = 16,
-	EXEC_CAP_SESSIONS = 1 << 16,
-	EXEC_CAP_UPLOAD_PARTS = 1 << 13,
-	EXEC_CAP_PACK_HEADS = 1 << 25,
+	EXEC_CAP_FILES = 16,             /* witan-files is installed */
 	EXEC_CAP_IMAGE_TOOLS = 1 << 18,  /* witan-image, skopeo and umoci */
 	EXEC_CAP_IMAGE_KERNEL = 1 << 19, /* user namespaces and overlays without privileges */
-	EXEC_CAP_INPUTS = 1 << 14,       /* and `**` in download patterns */
-	EXEC_CAP_CHECKPOINTS = 1 << 20,
-	/* A checkpoint replaces its path, and wildcards leave out untouched inputs. */
-	EXEC_CAP_EXACT_PATHS = 1 << 21,
-	EXEC_CAP_SUPERVISION = 1 << 22,
+	EXEC_CAP_SUPERVISION = 1 << 22,  /* witan-image is installed */
 	/* Not options: the launcher starts jobs as their submitters, or as root. */
 	EXEC_CAP_ACCOUNTS = 1 << 11,
 	EXEC_CAP_ROOT = 1 << 12,
 	/* Not an option: the agent has a prolog or an epilog (sched/proto/messages/hook_order.h). */
 	EXEC_CAP_HOOKS = 1 << 23,
-	EXEC_CAP_TMPDIR = 1 << 24, /* the keeper creates temporary directories */
-	/* Not an option: the keeper honours sched/proto/messages/lease_terms.h. */
-	EXEC_CAP_LEASE_TERMS = 1 << 26,
-	EXEC_CAP_SET_TIMEOUT = 1 << 27, /* likewise KEEPER_TIMEOUT */
-	/* The keeper and the agent answer a new timeout, and the keeper moves the warning. */
-	EXEC_CAP_CONFIRM_TIMEOUT = 1 << 28,
 	EXEC_CAP_REBOOT = 1 << 29, /* not an option: the launcher has a reboot_command */
-	/* witan-image can create containers, but witan-files cannot. The bit marks the fault, because
-	 * older workers run such jobs and set no bit for them. */
+	/* witan-image can create containers, but witan-files cannot. This bit marks a fault. */
 	EXEC_NO_IMAGE_WITH_FILES = 1 << 17,
 };
 
-/* An agent below SCHEMA_WORKLOADS passes on all bits of a newer keeper, but supports only these. */
+/* UPGRADE_FROM(0.6.0): its agent and its director test these bits, so they are still sent. Delete
+ * them and the two masks. */
+enum {
+	EXEC_CAP_SECRETS = 8,
+	EXEC_CAP_LARGE_JOBS = 1 << 10,
+	EXEC_CAP_UPLOAD_PARTS = 1 << 13,
+	EXEC_CAP_INPUTS = 1 << 14,
+	EXEC_CAP_SESSIONS = 1 << 16,
+	EXEC_CAP_CHECKPOINTS = 1 << 20,
+	EXEC_CAP_EXACT_PATHS = 1 << 21,
+	EXEC_CAP_TMPDIR = 1 << 24,
+	EXEC_CAP_PACK_HEADS = 1 << 25,
+	EXEC_CAP_LEASE_TERMS = 1 << 26,
+	EXEC_CAP_SET_TIMEOUT = 1 << 27,
+	EXEC_CAP_CONFIRM_TIMEOUT = 1 << 28,
+};
+
+/* What every supported keeper announces. A worker that lacks one of these has an outdated keeper. */
+#define EXEC_CAPS_ALWAYS                                                                           \
+	(EXEC_CAP_SECRETS | EXEC_CAP_LARGE_JOBS | EXEC_CAP_SESSIONS | EXEC_CAP_TMPDIR |            \
+	 EXEC_CAP_LEASE_TERMS | EXEC_CAP_SET_TIMEOUT | EXEC_CAP_CONFIRM_TIMEOUT)
+/* What it announces together with EXEC_CAP_FILES. */
+#define EXEC_CAPS_WITH_FILES                                                                       \
+	(EXEC_CAP_UPLOAD_PARTS | EXEC_CAP_INPUTS | EXEC_CAP_CHECKPOINTS | EXEC_CAP_EXACT_PATHS |   \
+	 EXEC_CAP_PACK_HEADS)
+
 #define EXEC_CAPS_BASIC (EXEC_CAP_MEMORY | EXEC_CAP_CPU | EXEC_CAP_PROCESSES | EXEC_CAP_SECRETS)
 
 #define EXEC_CAPS_IMAGE (EXEC_CAP_IMAGE_TOOLS | EXEC_CAP_IMAGE_KERNEL)
 /* What a worker without each of these lacks. */
-#define LACKS_IMAGE_TOOLS      "lacks skopeo, umoci or witan-image, or runs an older version"
+#define LACKS_IMAGE_TOOLS      "lacks skopeo, umoci or witan-image"
 #define LACKS_IMAGE_KERNEL     "cannot create user namespaces with overlay mounts"
 #define LACKS_IMAGE_WITH_FILES "cannot create user namespaces for jobs with files"
 /* The bits of `required` that a worker with the capabilities `offered` does not provide, and
@@ -98,8 +105,6 @@ bool exec_options_any(const struct exec_options *options);
 bool exec_options_use_image_cache(const struct exec_options *options);
 /* The EXEC_CAP_* bits that a worker needs for these options. */
 uint32_t exec_options_required_capabilities(const struct exec_options *options);
-/* The part of those that depends on which paths are saved and restored. */
-uint32_t exec_options_path_capabilities(const struct job_files *files, bool has_checkpoint);
 /* Why a worker with these capabilities cannot run the job (a static string), or NULL if it can. */
 const char *exec_options_reject_reason(const struct exec_options *options, uint32_t capabilities);
 

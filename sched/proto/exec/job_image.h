@@ -34,7 +34,7 @@ struct job_image {
 
 	/* Only in assignments. */
 	char owner[80]; /* names the cache */
-	/* The command's first words are the shell of sched/job/launch.h, which runs outside the image. */
+	/* The command's first words that run outside the image. Nonzero only in older spooled assignments. */
 	uint32_t outer_words;
 	bool resolve_only;       /* print the digest, and run nothing */
 	bool uses_job_directory; /* the job has files there, or has named it */
@@ -85,7 +85,7 @@ void job_image_decode(struct unpack *u, struct job_image *out);
 #define IMAGE_TOOL_PATH   "/usr/local/bin:/usr/bin:/bin" /* of skopeo and umoci */
 /* From the keeper: a directory of the job's account. */
 #define IMAGE_CACHE_VARIABLE "WITAN_IMAGE_CACHE"
-/* From a keeper or launcher that removes abandoned roots. 0.3.0 would refuse an argument. */
+/* From a keeper or launcher that removes abandoned roots. */
 #define IMAGE_SWEPT_VARIABLE "WITAN_IMAGE_SWEPT"
 /* From the worker: image_cache_max, in bytes. */
 #define IMAGE_QUOTA_VARIABLE "WITAN_IMAGE_CACHE_MAX"

@@ -4,17 +4,16 @@
 
 #include "core/base/bytes.h"
 
-/* For FILES_HELPER, which removes them. Workers before 0.5.0 drop the last two, like any reserved
- * name, so they need no schema version. */
+/* For FILES_HELPER, which removes them. */
 
-/* For a fresh packer, which runs no command: the value of FILES_VARIABLE. That is empty then, so an
- * older helper, as after a downgrade, fails instead of running the command again. */
+/* For a fresh packer, which runs no command: the value of FILES_VARIABLE. That is empty then, so
+ * nothing can run the command again. */
 #define PACK_VARIABLE "WITAN_FILES_PACK"
 /* From the worker, for a job with results: nothing else uses its directory afterwards. */
 #define PRIVATE_VARIABLE "WITAN_FILES_PRIVATE"
 /* From the worker, for a job with results: its kill_after. */
 #define KILL_AFTER_VARIABLE "WITAN_FILES_KILL_AFTER_MS"
-/* Agents and launchers before 0.5.0 do not pass the job's own. */
+/* For a job without that variable. */
 #define DEFAULT_KILL_AFTER_MS 10000u
 /* From the director: names the skipped steps of the job's inputs. */
 #define SKIPPED_STEPS_VARIABLE "WITAN_INPUTS_SKIPPED"

@@ -3,7 +3,7 @@
 
 #include "core/base/pack.h"
 
-/* How the script of sched/job/launch.h begins. SESSION_SIGNAL spares the timer by this. */
+/* UPGRADE_FROM(0.6.0): how the script of its timer for `warn_before` begins. Delete it with is_timer(). */
 #define WARNING_TIMER_PREFIX "( (sleep "
 
 /* Wire format. */

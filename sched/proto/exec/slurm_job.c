@@ -4,9 +4,6 @@
 #include "core/base/bytes_ops.h"
 #include "sched/proto/exec/exec_options.h"
 
-/* The length of the array in SLURM_SECRET. Later versions have added fields. */
-#define PAYLOAD_FIELDS_0_5 14u
-
 static enum slurm_role role_of(struct bytes program, struct bytes first_argument)
 {
 	if (!bytes_equal(program, BYTES(SLURM_JOB_PROGRAM)))
@@ -50,16 +47,4 @@ struct slurm_invocation slurm_invocation_parse(struct bytes command)
 		read_option(word, &invocation);
 	}
 	return invocation;
-}
-
-bool slurm_client_is_before_0_6(struct bytes secrets)
-{
-	struct secret list[SECRETS_MAX];
-	const uint32_t count = secrets.len > 0 ? secrets_list(secrets, list) : 0;
-	struct unpack u;
-
-	for (uint32_t i = 0; i < count; i++)
-		if (strcmp(list[i].name, SLURM_SECRET) == 0)
-			return unpack_init_array(&u, list[i].value) <= PAYLOAD_FIELDS_0_5;
-	return false;
 }

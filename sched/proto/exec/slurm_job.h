@@ -49,6 +49,3 @@ struct slurm_invocation {
 struct slurm_invocation slurm_invocation_parse(struct bytes command);
 /* `argv` has a program, and ends with NULL. */
 enum slurm_role slurm_role_of_argv(const char *const *argv);
-/* Whether the job with these encoded secrets comes from a client of version 0.4 or 0.5. Nothing in a
- * job tells those two apart. */
-bool slurm_client_is_before_0_6(struct bytes secrets);

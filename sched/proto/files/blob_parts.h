@@ -4,7 +4,7 @@
  *
  * Parts are blobs of the root's owner, in ascending order of their hashes. Only witan-files reads the
  * trailer and the parts' bodies (sched/archive/README.md). If the packs have no heads
- * (pack_head.h), as up to version 0.4.0, the root starts with "witan-p1" and count:u32. */
+ * (pack_head.h), as in older uploads, the root starts with "witan-p1" and count:u32. */
 #pragma once
 
 #include "sched/proto/files/job_files.h"
@@ -19,7 +19,7 @@ struct blob_parts {
 	bool has_heads;
 };
 
-/* Sorts `ids`, which must differ. Version 0.4.0 reads only lists without `has_heads`. */
+/* Sorts `ids`, which must differ. Only lists of older uploads lack `has_heads`. */
 MUST_USE enum err blob_parts_encode(struct blob_id *ids, uint32_t count, bool has_heads,
 				    struct buffer *out);
 MUST_USE enum err blob_parts_decode(struct bytes content, struct blob_parts *out);

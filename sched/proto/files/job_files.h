@@ -83,17 +83,16 @@ const char *job_files_add_download(struct buffer *list, const char *pattern);
 #define FILES_SAVE_FD    28
 /* Only with a checkpoint: the id of the blob to restore, if any, a newline, and the path. */
 #define CHECKPOINT_VARIABLE "WITAN_FILES_CHECKPOINT"
-/* The ids of the upload and the input (or `-`), and since 0.5.0 the word, with spaces between them. */
+/* The ids of the upload and the input (or `-`), and the word, with spaces between them. */
 #define FILES_HASHES_VARIABLE "WITAN_FILES_HASHES"
-#define FILES_NO_ROOM_WORD    "signal-no-room"
-/* The same from a launcher of version 0.3.0, which may outlast an upgrade. A path follows. */
-#define FILES_EXPECTED_VARIABLE "WITAN_FILES_EXPECTED"
-/* If the helper has FILES_HASHES_VARIABLE and finds damage before the command starts, it sets a mark
+/* UPGRADE_FROM(0.6.0): only its supervisor reads the word. */
+#define FILES_NO_ROOM_WORD "signal-no-room"
+/* If the helper finds damage before the command starts, it sets a mark
  * (sched/os/end_mark.h) and ends by this real-time signal. The worker then refuses the attempt. It
  * requires both, because the helper may have become the command, which must not do the same by
- * accident. With FILES_NO_ROOM_WORD, a lack of room is reported in the same way. */
+ * accident. A lack of room is reported in the same way. */
 #define FILES_DAMAGE_SIGNAL 57
-/* In the messages about these faults. Releases before 0.6.0 have no mark, and search for them. */
+/* In the messages about these faults. */
 #define FILES_DAMAGE_TEXT  "-* does not match its hash"
 #define FILES_NO_ROOM_TEXT "the worker's disk is full"
 

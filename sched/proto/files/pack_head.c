@@ -75,12 +75,6 @@ uint32_t pack_head_body_crc(struct bytes start)
 	return get_u32(start.data + CRC_OFFSET);
 }
 
-bool pack_may_be_headless(struct bytes start)
-{
-	return bytes_strip_prefix(&start, BYTES(RAW_PACK_MAGIC)) ||
-	       bytes_strip_prefix(&start, BYTES(ZSTD_FRAME_MAGIC));
-}
-
 struct blob_id pack_head_id(struct bytes pack)
 {
 	const uint32_t head_size = pack_head_size(pack);

@@ -34,7 +34,5 @@ void pack_head_encode(struct bytes segments, struct bytes body, uint32_t alignme
 /* From the first bytes of a blob. 0 unless they start a head. */
 uint32_t pack_head_size(struct bytes start);
 uint32_t pack_head_body_crc(struct bytes start);
-/* Whether a blob starts like a pack that has no head. */
-bool pack_may_be_headless(struct bytes start);
 /* The hash and size of a whole pack. */
 struct blob_id pack_head_id(struct bytes pack);

@@ -18,23 +18,10 @@ enum prepare_message {
 	PREPARE_SMALL = 's',   /* empty, and followed by a small archive, up to the end */
 };
 
-/* An argument of witan-files. The CLI tries them in this order, until the director takes one. */
-enum pack_format {
-	PACKS_WITH_HEADS,
-	PACKS_HEADLESS, /* with the names, digests and cache of version 0.4.0 */
-};
+/* The FORMAT argument of witan-files for an ordinary upload. */
+#define PREPARE_PLAIN_FORMAT "--heads"
 
-static inline const char *pack_format_name(enum pack_format format)
-{
-	return format == PACKS_WITH_HEADS ? "--heads" : "--headless";
-}
-
-/* Instead of the format: PACKS_HEADLESS, and archives as version 0.4.0 wrote them, so that the upload
- * gets the id that it had then. */
-#define PREPARE_LEGACY_FORMAT "--legacy"
-#define PACK_LEGACY_VERB      "pack-legacy"
-
-/* Instead of the format: PACKS_WITH_HEADS, for an array whose rows have files of their own. The CLI
+/* The same for an array whose rows have files of their own. The CLI
  * first sends a list of rows: its 32-bit length, and for each row its paths and an empty one, all
  * NUL-terminated. */
 #define PREPARE_ROWS_FORMAT "--rows"

@@ -11,7 +11,7 @@
 
 #define HOOK_JOB_MAX 2048u /* encoded */
 /* With a colon, this begins the reason of a refusal for a failed prolog. Its code stays
- * REFUSAL_WORKER_FAULT, because an older director would count any other against the job. */
+ * REFUSAL_WORKER_FAULT, because it does not count against the job. */
 #define PROLOG_NAME "prolog"
 
 struct hook_job {

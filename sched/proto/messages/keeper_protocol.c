@@ -17,7 +17,7 @@ static void pack_argv(struct pack *p, const struct keeper_message *message)
 static void unpack_argv(struct unpack *u, struct keeper_message *out)
 {
 	out->spawn.argv = unpack_strings(u, 0, JOB_ARGUMENTS_MAX);
-	out->spawn.options = (struct exec_options){0}; /* an older agent omits them */
+	out->spawn.options = (struct exec_options){0}; /* they are optional */
 }
 
 static void unpack_options(struct unpack *u, struct keeper_message *out)

@@ -31,7 +31,6 @@
 #include "sched/proto/end_reason.h"
 #include "sched/proto/messages/worker_protocol.h"
 
-/* Version 2 supports FOLLOW and OUTPUT, and creates the output directory itself. */
 #define KEEPER_VERSION 2u
 /* In PARTS: the upload is complete, and the command may start. */
 #define KEEPER_ALL_PARTS UINT32_MAX
@@ -77,7 +76,7 @@ struct keeper_exit {
 		unpacked_directory; /* borrowed: where result files stay that were not packed */
 	struct job_label label;
 	bool clean; /* no output, and no files left */
-	/* Of the process and the descendants that it waited for; 0 from an older keeper. */
+	/* Of the process and the descendants that it waited for. */
 	uint64_t cpu_us;
 	uint64_t peak_memory; /* resident bytes of the largest process */
 };
@@ -115,21 +114,21 @@ struct keeper_message {
 			bool create_workdir;  /* create `directory` if necessary */
 			bool require_workdir; /* refuse if it is missing: an earlier step used it */
 			struct exec_options options;
-			/* Run under this owner's own uid; "": not isolated. An older keeper would
-			 * ignore it, so it requires a passed `isolation_test`. */
+			/* Run under this owner's own uid; "": not isolated. It
+			 * requires a passed `isolation_test`. */
 			char isolated_owner[NAME_MAX_LEN + 1];
 			/* An encoded struct launch_order, if the launcher starts the job. It then
 			 * replaces argv, env and the secrets. */
 			struct bytes launch_order;
-			uint64_t denied_gpus; /* a mask; an older keeper ignores it */
+			uint64_t denied_gpus; /* a mask */
 			/* After a cancel or timeout. Unlike kill_after_ms, it does not bring
 			 * forward the SIGTERM of an expiring lease. */
 			uint32_t min_grace_ms;
 			/* The job's supervisors still assume the timeout of its assignment. */
 			bool is_timeout_changed;
 			uint64_t first_timeout_ms;
-			uint64_t tmpdir_key; /* see job_tmpdir.h; 0: none. Needs EXEC_CAP_TMPDIR. */
-			bool is_early;       /* the upload's parts follow. Needs `starts_early`. */
+			uint64_t tmpdir_key; /* see job_tmpdir.h; 0: none. */
+			bool is_early;       /* the upload's parts follow */
 			struct job_label label;
 		} spawn;
 		struct {
@@ -144,7 +143,7 @@ struct keeper_message {
 		};
 		struct {
 			int32_t pid;
-			uint64_t started_wall_us; /* 0 from an older keeper */
+			uint64_t started_wall_us; /* may be 0 from an outdated keeper */
 			bool command_ended;       /* SPAWNED is repeated when this becomes true */
 			/* RUNNING: when the lease's end brings SIGTERM; UINT64_MAX: never; 0: not said */
 			uint64_t lease_stop_us;
@@ -156,15 +155,16 @@ struct keeper_message {
 			uint64_t lease_expires_us;
 			uint32_t count; /* attempts listed */
 			int32_t pid;    /* the keeper's own */
-			/* EXEC_CAP_* bits; 0 from a keeper that predates them */
+			/* EXEC_CAP_* bits */
 			uint32_t capabilities;
 			struct self_test self_test;
-			/* Whether it can isolate jobs; SELF_TEST_NONE from an older keeper. */
+			/* Whether it can isolate jobs. */
 			struct self_test isolation_test;
 			struct self_test launcher_test; /* likewise, whether the launcher works */
-			char release[VERSION_MAX_LEN + 1]; /* "" from an older keeper */
-			bool starts_early;                 /* it takes an early SPAWN, and PARTS */
-			bool sends_status;                 /* see keeper_status.h */
+			char release[VERSION_MAX_LEN + 1]; /* may be "" from an outdated keeper */
+			/* UPGRADE_FROM(0.6.0): only its agent reads starts_early. */
+			bool starts_early;
+			bool sends_status; /* see keeper_status.h */
 		} list_end;
 		struct {
 			uint64_t out_size;

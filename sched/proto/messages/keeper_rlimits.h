@@ -1,6 +1,6 @@
 /* The message with which an agent that has configured limits opens each connection to its keeper. It
  * has the form of those in keeper_protocol.h, but only the code that starts processes reads it. An
- * older keeper logs it and ignores it. */
+ * outdated keeper logs it and ignores it. */
 #pragma once
 
 #include "core/config/job_rlimits.h"

@@ -40,10 +40,11 @@ struct launch_order {
 	char node_name[NAME_MAX_LEN + 1];
 	bool has_gpus;
 	uint64_t image_cache_max;
-	bool has_kill_after; /* not from an agent before 0.5.0 */
+	/* UPGRADE_FROM(0.6.0): always true. Its launcher reads it; later, ignore the field. */
+	bool has_kill_after;
 	uint32_t kill_after_ms;
 	bool wants_tmpdir; /* the launcher chooses its path */
-	bool numbers_gpus; /* an older launcher ignores it, and gives UUIDs */
+	bool numbers_gpus;
 };
 
 /* The values of both enums are wire format. */

@@ -12,9 +12,9 @@ CODEC_TABLE(request, output_request,
 	    FIELD_U64_IN(offset[STREAM_OUT], 0, INT64_MAX),
 	    FIELD_U64_IN(offset[STREAM_ERR], 0, INT64_MAX),
 	    FIELD_U64(wait_ms),
-	    FIELDS_OPTIONAL(FIELD_U64_IN(index_offset, 0, INT64_MAX),
-			    FIELD_U32_DEFAULT(len[STREAM_OUT], OUTPUT_CHUNK_DEFAULT),
-			    FIELD_U32_DEFAULT(len[STREAM_ERR], OUTPUT_CHUNK_DEFAULT)),
+	    FIELD_U64_IN(index_offset, 0, INT64_MAX),
+	    FIELD_U32(len[STREAM_OUT]),
+	    FIELD_U32(len[STREAM_ERR]),
 	    FIELDS_IF_SET(FIELD_BOOL(results)),
 	    FIELDS_IF_SET(FIELD_ENUM(use, RESULTS_USE_COUNT)),
 	    FIELDS_IF_SET(FIELD_BOOL(was_damaged)),
@@ -28,22 +28,12 @@ CODEC_TABLE(chunk, output_chunk,
 	    FIELD_U64(total[STREAM_ERR]),
 	    FIELD_BIN(body[STREAM_OUT], OUTPUT_CHUNK_MAX),
 	    FIELD_BIN(body[STREAM_ERR], OUTPUT_CHUNK_MAX),
-	    FIELDS_OPTIONAL(FIELD_BIN(index, OUTPUT_INDEX_CHUNK_MAX),
-			    FIELD_U64(offset[STREAM_OUT]),
-			    FIELD_U64(offset[STREAM_ERR])),
+	    FIELD_BIN(index, OUTPUT_INDEX_CHUNK_MAX),
+	    FIELD_U64(offset[STREAM_OUT]),
+	    FIELD_U64(offset[STREAM_ERR]),
 	    FIELDS_IF_SET(FIELD_BOOL(serves_footer)),
 	    FIELDS_IF_SET(FIELD_BOOL(is_compressed)),
 	    ALLOW_TRAILING_BYTES);
-
-/* A message with fewer fields is from a version that has no output index. */
-enum { INDEXED_REQUEST_FIELDS = 9, INDEXED_CHUNK_FIELDS = 8 };
-
-static uint32_t field_count(struct bytes body)
-{
-	struct unpack u;
-
-	return unpack_begin(&u, body, 0);
-}
 
 enum err output_request_encode(const struct output_request *request, struct buffer *out)
 {
@@ -53,7 +43,7 @@ enum err output_request_encode(const struct output_request *request, struct buff
 
 enum err output_request_decode(struct bytes body, struct output_request *out)
 {
-	struct output_request request = {.legacy = field_count(body) < INDEXED_REQUEST_FIELDS};
+	struct output_request request = {0};
 	const enum err err = codec_decode(request_table(), body, &request);
 
 	if (err != OK)
@@ -91,8 +81,6 @@ enum err output_chunk_decode(struct bytes body, const struct output_request *req
 
 	if (err != OK)
 		return err;
-	if (field_count(body) < INDEXED_CHUNK_FIELDS)
-		memcpy(chunk.offset, request->offset, sizeof(chunk.offset));
 	if (chunk.index.len % OUTPUT_INDEX_ENTRY_SIZE != 0)
 		return ERR_MALFORMED;
 	for (uint32_t i = 0; i < STREAM_COUNT; i++)

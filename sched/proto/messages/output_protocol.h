@@ -1,11 +1,10 @@
 /* The request and response of RPC_OUTPUT, which reads an attempt's output from its worker.
  *
- *   [job, step, number, out offset, err offset, wait_ms | index offset, out length, err length]
- *     -> [eof, out total, err total, out, err | index, out offset, err offset]
+ *   [job, step, number, out offset, err offset, wait_ms, index offset, out length, err length]
+ *     -> [eof, out total, err total, out, err, index, out offset, err offset]
  *
- * Legacy messages end at the bar. A legacy request reads both streams and supports neither the
- * index nor gaps. Otherwise gaps are skipped, and the response gives the offsets of its data. An
- * index offset of 0 requests no index, for ranges that are known to exist.
+ * Gaps are skipped, and the response gives the offsets of its data. An index offset of 0 requests no
+ * index, for ranges that are known to exist.
  *
  * Requests are stateless and may be pipelined, so a reader can resume through any node. */
 #pragma once
@@ -23,7 +22,7 @@
 enum results_use {
 	RESULTS_FETCH,   /* by a client: reading the end makes it SENT, without `keeps_promise` */
 	RESULTS_COPY,    /* nothing */
-	RESULTS_KEEP,    /* a dependent needs it: it is PROMISED again, and its age restarts */
+	RESULTS_KEEP,    /* a dependent needs it: it is PROMISED again */
 	RESULTS_RELEASE, /* it is RELEASED */
 	RESULTS_USE_COUNT,
 };
@@ -38,10 +37,9 @@ struct output_request {
 	bool results;
 	enum results_use use;
 	bool was_damaged;      /* the last read of these results did not match its checksum */
-	uint8_t keeps_promise; /* 0 or 1; directors of 0.4.0 also send 2 */
+	uint8_t keeps_promise; /* 0 or 1 */
 	bool takes_compressed; /* results */
 	bool is_remote;        /* the reader is on another machine, even if the request is local */
-	bool legacy;           /* set by the decoder */
 };
 
 static inline bool output_request_wants_compression(const struct output_request *request,
@@ -57,8 +55,7 @@ struct output_chunk {
 	/* of `body`; beyond the requested offset after a gap */
 	uint64_t offset[STREAM_COUNT];
 	struct bytes index; /* whole entries */
-	/* For results: their footer may be read first. An older worker would take that for the end
-	 * of the download. */
+	/* UPGRADE_FROM(0.6.0): always true for results. Its clients read no footer without it. */
 	bool serves_footer;
 	bool is_compressed; /* the block of results is one zstd frame */
 };
@@ -73,6 +70,6 @@ struct output_chunk output_chunk_of_results(struct bytes data, uint64_t offset,
 MUST_USE enum err output_request_encode(const struct output_request *request, struct buffer *out);
 MUST_USE enum err output_request_decode(struct bytes body, struct output_request *out);
 MUST_USE enum err output_chunk_encode(const struct output_chunk *p, struct buffer *out);
-/* `out` borrows from `body`. `request` supplies the offsets that a legacy response lacks. */
+/* `out` borrows from `body`. A chunk that starts before `request` does is malformed. */
 MUST_USE enum err output_chunk_decode(struct bytes body, const struct output_request *request,
 				      struct output_chunk *out);

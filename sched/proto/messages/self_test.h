@@ -9,7 +9,7 @@
 
 /* The values are part of the wire format. */
 enum self_test_result {
-	SELF_TEST_NONE, /* an older keeper, or the machine was out of a resource at the time */
+	SELF_TEST_NONE, /* the machine was out of a resource at the time */
 	SELF_TEST_PASSED,
 	SELF_TEST_DEGRADED, /* jobs run, with a fallback */
 	SELF_TEST_FAILED,   /* no job can run */
@@ -33,7 +33,7 @@ struct self_test {
 	/* The failure is a full disk or a health check. Jobs that have started run their further
 	 * steps. Omitted if false. */
 	bool finishes_jobs;
-	uint32_t finishing_slots; /* for those steps; 0 from release 0.4.0 */
+	uint32_t finishing_slots; /* for those steps */
 };
 
 struct self_test self_test_of(enum self_test_result result, const char *consequence,

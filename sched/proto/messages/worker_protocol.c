@@ -60,8 +60,7 @@ CODEC(attach_response,
       FIELDS_IF_SET(FIELD_BOOL(checks_results)),
       FIELDS_IF_SET(FIELD_BOOL(knows_joins_drained)));
 
-/* With options, the command travels among them. A worker that predates options then finds an empty
- * command, and refuses the assignment. */
+/* With options, the command travels among them. See exec_options.h. */
 static void pack_command(struct pack *p, const struct assignment *assignment)
 {
 	must(assignment->attempt.number > 0);
@@ -71,10 +70,10 @@ static void pack_command(struct pack *p, const struct assignment *assignment)
 
 static void unpack_options(struct unpack *u, struct assignment *out)
 {
-	const struct bytes legacy_command = out->command;
+	const struct bytes plain_command = out->command;
 
 	exec_options_decode(u, &out->options, &out->command);
-	if (exec_options_any(&out->options) && legacy_command.len != 1)
+	if (exec_options_any(&out->options) && plain_command.len != 1)
 		unpack_fail(u, ERR_MALFORMED);
 }
 

@@ -72,24 +72,23 @@ struct attach_request {
 	uint32_t schema_version; /* highest supported (sched/state/schema_version.h) */
 	uint32_t held_count;
 	struct held_attempt held[INVENTORY_MAX];
-	/* EXEC_CAP_* bits; 0 from a version that predates them */
+	/* EXEC_CAP_* bits */
 	uint32_t capabilities;
 	/* of the most recent lost attempt, or "" */
 	char lost_reason[128];
-	/* see config_compat.h; "" from older versions */
+	/* see config_compat.h */
 	char shared_settings[SHARED_SETTINGS_MAX];
-	/* If it failed, `slots` is 0, because an older director reads only that. */
+	/* If it failed, `slots` is 0. */
 	struct self_test self_test;
-	struct resources capacity; /* including overcommit; zero from older versions */
+	struct resources capacity; /* including overcommit */
 	bool runs_jobs;            /* normally; false on a scheduler that leaves them to workers */
 	/* It cannot ask its keeper, for the reason in `self_test`, and only wants to know whether
 	 * attempts are still assigned to it. The director refuses it, and renews no lease. */
 	bool lacks_keeper;
 	struct result_room result_room;
-	bool holds_nothing; /* see struct result_checks */
-	bool joins_drained; /* if this request registers it, it is to be drained */
-	char name[NAME_MAX_LEN +
-		  1]; /* in case gossip has not told it yet; "" from older versions */
+	bool holds_nothing;          /* see struct result_checks */
+	bool joins_drained;          /* if this request registers it, it is to be drained */
+	char name[NAME_MAX_LEN + 1]; /* in case gossip has not told it yet */
 };
 
 struct attach_response {
@@ -101,10 +100,9 @@ struct attach_response {
 	char reason[128]; /* when not accepted */
 	/* If not "", the worker is accepted but gets no new jobs because these settings differ. */
 	char config_diff[CONFIG_DIFF_MAX];
-	bool moves_results;   /* the director takes FRAME_MOVE_REQUEST */
 	bool has_no_attempts; /* answers `lacks_keeper`: none is assigned to the worker */
-	bool checks_results;  /* the director takes FRAME_RESULT_CHECKS */
-	bool knows_joins_drained;
+	/* UPGRADE_FROM(0.6.0): always true. Only its workers read these three. */
+	bool moves_results, checks_results, knows_joins_drained;
 };
 
 struct assignment {
@@ -125,7 +123,7 @@ struct assignment {
 	bool creates_workdir; /* otherwise the shared workdir must already exist */
 	bool noop;            /* succeed immediately without starting a process */
 	struct exec_options options;
-	char owner[NAME_MAX_LEN + 1];       /* the submitter; "" from older versions */
+	char owner[NAME_MAX_LEN + 1];       /* the submitter */
 	struct resource_set resources;      /* the named resources and devices reserved for it */
 	struct bytes ticket;                /* if the launcher starts it: see launch_ticket.h */
 	struct bytes hook_job, hook_ticket; /* for EXEC_CAP_HOOKS: see hook_order.h */
@@ -148,7 +146,7 @@ enum report_kind {
  * does not count against the job. */
 #define REFUSAL_WORKER_FAULT 2
 /* `code` of REPORT_REFUSED: the job's input does not fit on the worker's disk or in its files_max.
- * Either of the two may be at fault. Release 0.3.0 counts this against the job. */
+ * Either of the two may be at fault. */
 #define REFUSAL_NO_ROOM 3
 /* `code` of REPORT_REFUSED: the worker accepted the attempt, but cannot start it for another reason.
  * With code 0, the director would suspect that an earlier agent has run it. */
@@ -177,7 +175,7 @@ struct attempt_report {
 	char reason[128]; /* why it was refused or killed, or "" */
 	enum end_reason end_reason;
 	struct resource_usage usage;
-	/* For an attempt that was to save results; 0 from older versions. */
+	/* For an attempt that was to save results. */
 	uint32_t results_keep_s; /* the worker's output_keep_s */
 	uint64_t results_bytes;  /* what they add to its quota */
 	/* STARTED: the command has ended by itself, and ENDED follows once its files are saved. */
@@ -187,7 +185,7 @@ struct attempt_report {
 };
 
 /* As the step of a REPORT_IDLE_WORKDIR: it concerns no workdir, and only asks whether the job is
- * cancelled. A director before 0.6.0 may answer with `release_workdir`, which means nothing then. */
+ * cancelled. */
 #define STEP_OF_QUESTION (STEPS_MAX + 1)
 
 struct report_ack {
@@ -216,7 +214,7 @@ struct lease_grant {
 	bool wants_load; /* include the load in the next request */
 	struct lease_terms terms;
 	bool may_leave;   /* if it has been idle for long enough */
-	uint64_t wall_us; /* the director's clock; 0 from an older one */
+	uint64_t wall_us; /* the director's clock */
 };
 
 struct kill_request {

@@ -1,8 +1,7 @@
 /* The result files that a worker holds, and that would be lost with it.
  *
  *   RPC_NODE_RESULTS:   held_results_request -> held_results, from the worker
- *   RPC_WORKER_RESULTS: worker_admin_request -> held_results, from the director's records. Older
- *                       directors send no states, and also list results that were fetched. */
+ *   RPC_WORKER_RESULTS: worker_admin_request -> held_results, from the director's records. */
 #pragma once
 
 #include "core/base/limits.h"
@@ -11,7 +10,7 @@
 
 /* Wire format. */
 enum leave_state {
-	LEAVE_STATE_NONE, /* it was not asked for, or the node is too old */
+	LEAVE_STATE_NONE, /* it was not asked for */
 	LEAVE_STATE_WAITING,
 	LEAVE_STATE_GOING,
 	LEAVE_STATE_STAYED,

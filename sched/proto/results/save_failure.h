@@ -1,7 +1,7 @@
 /* Why an attempt that was to save a checkpoint has none.
  *
  * The job's supervisor leaves the value as the length of its CHECKPOINT_FILE. That takes no space on a
- * full disk, outlasts SIGKILL, and looks like any incomplete file to an older worker. */
+ * full disk, and outlasts SIGKILL. */
 #pragma once
 
 #include "sched/proto/files/job_files.h"

@@ -115,17 +115,12 @@ static void all_terms_come_over(void **state)
 
 static void who_can_not_hold_a_term_refuses_and_says_which(void **state)
 {
-	const struct exec_options cpu = {.limits.cpu_percent = 50}, none = {0},
-				  secret = {.secrets_omitted = true};
+	const struct exec_options cpu = {.limits.cpu_percent = 50}, none = {0};
 
 	(void)state;
-	assert_string_equal(exec_options_reject_reason(&cpu, 0),
-			    "the worker's version does not support limits or secrets; upgrade it");
 	assert_string_equal(
 		exec_options_reject_reason(&cpu, EXEC_CAP_MEMORY | EXEC_CAP_SECRETS),
 		"cannot enforce --cpu: the worker has no delegated cgroup (see job_cgroup)");
-	assert_string_equal(exec_options_reject_reason(&secret, EXEC_CAP_MEMORY),
-			    "the worker does not support secrets");
 	assert_null(exec_options_reject_reason(&cpu, EXEC_CAP_CPU));
 	assert_null(exec_options_reject_reason(&none, 0));
 }

@@ -31,7 +31,6 @@ static void every_prefix_of_a_question_is_refused(void **state)
 	assert_int_equal(got.offset[STREAM_ERR], 200);
 	assert_int_equal(got.len[STREAM_ERR], 10);
 	assert_int_equal(got.index_offset, OUTPUT_INDEX_HEADER_SIZE);
-	assert_false(got.legacy);
 	buffer_fini(&b);
 }
 
@@ -54,26 +53,6 @@ static void a_question_for_more_than_a_piece_is_refused(void **state)
 	buffer_fini(&b);
 }
 
-static void an_earlier_version_asks_for_both_streams(void **state)
-{
-	struct output_request got;
-	struct buffer b;
-	struct pack p;
-
-	(void)state;
-	buffer_init(&b, 256);
-	pack_init(&p, &b);
-	pack_array(&p, 6);
-	pack_id(&p, question.attempt.job);
-	for (uint32_t i = 1; i < 6; i++)
-		pack_u64(&p, i);
-	assert_int_equal(output_request_decode(buffer_bytes(&b), &got), OK);
-	assert_true(got.legacy);
-	assert_int_equal(got.len[STREAM_OUT], OUTPUT_CHUNK_DEFAULT);
-	assert_int_equal(got.index_offset, 0);
-	buffer_fini(&b);
-}
-
 static void an_answer_that_begins_before_the_question_is_refused(void **state)
 {
 	struct output_chunk piece = {.offset = {99, 200}, .body = {BYTES("abc")}}, got;
@@ -92,36 +71,12 @@ static void an_answer_that_begins_before_the_question_is_refused(void **state)
 	buffer_fini(&b);
 }
 
-static void an_earlier_versions_answer_begins_where_it_was_asked_for(void **state)
-{
-	struct output_chunk got;
-	struct buffer b;
-	struct pack p;
-
-	(void)state;
-	buffer_init(&b, 4096);
-	pack_init(&p, &b);
-	pack_array(&p, 5);
-	pack_bool(&p, true);
-	pack_u64(&p, 101);
-	pack_u64(&p, 200);
-	pack_bin(&p, BYTES("a"));
-	pack_bin(&p, BYTES(""));
-	assert_int_equal(output_chunk_decode(buffer_bytes(&b), &question, &got), OK);
-	assert_true(got.eof);
-	assert_int_equal(got.offset[STREAM_OUT], 100);
-	assert_int_equal(got.index.len, 0);
-	buffer_fini(&b);
-}
-
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(every_prefix_of_a_question_is_refused),
 		cmocka_unit_test(a_question_for_more_than_a_piece_is_refused),
-		cmocka_unit_test(an_earlier_version_asks_for_both_streams),
 		cmocka_unit_test(an_answer_that_begins_before_the_question_is_refused),
-		cmocka_unit_test(an_earlier_versions_answer_begins_where_it_was_asked_for),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

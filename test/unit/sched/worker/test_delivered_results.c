@@ -69,7 +69,7 @@ static void read_range(struct fixture *f, struct attempt attempt, enum results_u
 	const struct output_request request = {
 		.attempt = attempt, .offset = {offset}, .use = use, .keeps_promise = 1};
 
-	promised_handle_read(&f->spool, &request, len, 1, f->outbox);
+	promised_handle_read(&f->spool, &request, len, f->outbox);
 }
 
 static const char *who_waits(const struct fixture *f, uint64_t spool_max)
@@ -195,7 +195,7 @@ static void exempt_results_are_not_visited_until_they_change(void **state)
 		deliver(f, ALICE, 100);
 	measure_disk(f, PLENTY);
 	assert_int_equal(count_visited_for_each_job(f), 1);
-	promised_handle_read(&f->spool, &by_old_client, END, 1, f->outbox);
+	promised_handle_read(&f->spool, &by_old_client, END, f->outbox);
 	assert_int_equal(count_visited_for_each_job(f), 2);
 	assert_int_equal(promised_usage(&f->spool).count, 4);
 	assert_int_equal(promised_usage(&f->spool).bytes, 310);

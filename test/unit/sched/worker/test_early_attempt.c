@@ -48,11 +48,9 @@ static int set_up(void **state)
 	struct world *w = world_make();
 
 	memset(&passed, 0, sizeof(passed));
-	w->can_hold = EXEC_CAP_FILES | EXEC_CAP_UPLOAD_PARTS;
-	w->keeper = keeper_open(&(struct keeper_config){.now_us = w->now_us,
-							.cgroup = "",
-							.starts_early = true,
-							.capabilities = w->can_hold});
+	w->can_hold = EXEC_CAP_FILES;
+	w->keeper = keeper_open(&(struct keeper_config){
+		.now_us = w->now_us, .cgroup = "", .capabilities = w->can_hold});
 	join(w, 4);
 	SAY(w, anna, FRAME_ASSIGNMENT, assignment_encode,
 	    &(struct assignment){.fence = fence_of(4),

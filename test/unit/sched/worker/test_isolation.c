@@ -22,7 +22,7 @@ static void isolation_starts_with_the_conversion(void **state)
 	assert_non_null(isolation_refusal(&isolation, &assignment));
 }
 
-static void jobs_of_an_older_director_are_isolated_from_each_other(void **state)
+static void jobs_without_an_owner_are_isolated_from_each_other(void **state)
 {
 	const struct isolation isolation = {.config.always = true};
 	char first[NAME_MAX_LEN + 1], second[NAME_MAX_LEN + 1];
@@ -34,7 +34,7 @@ static void jobs_of_an_older_director_are_isolated_from_each_other(void **state)
 	assert_string_not_equal(first, second);
 }
 
-static void older_keeper_gets_no_job_after_the_conversion(void **state)
+static void keeper_that_cannot_isolate_gets_no_job_after_the_conversion(void **state)
 {
 	struct world *w = world_make();
 	struct attempt_report report;
@@ -64,8 +64,8 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(isolation_starts_with_the_conversion),
-		cmocka_unit_test(jobs_of_an_older_director_are_isolated_from_each_other),
-		cmocka_unit_test(older_keeper_gets_no_job_after_the_conversion),
+		cmocka_unit_test(jobs_without_an_owner_are_isolated_from_each_other),
+		cmocka_unit_test(keeper_that_cannot_isolate_gets_no_job_after_the_conversion),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -10,7 +10,7 @@
 
 #define END 5000u
 
-static void kept_results_survive_pressure_and_their_first_expiry(void **state)
+static void kept_results_survive_pressure(void **state)
 {
 	const struct attempt kept = {.job = {{1}}, .number = 1},
 			     other = {.job = {{2}}, .number = 1};
@@ -28,16 +28,15 @@ static void kept_results_survive_pressure_and_their_first_expiry(void **state)
 		&(struct retained_output){.attempt = other, .ended_wall_us = 20, .bytes = END});
 	const struct output_request keep = {.attempt = kept, .offset = {END}, .use = RESULTS_KEEP};
 
-	promised_handle_read(&s, &keep, 1, 1000, outbox);
+	promised_handle_read(&s, &keep, 1, outbox);
 	assert_true(spool_evict_next(&s, 0, 1, UINT64_MAX, &evicted) &&
 		    attempt_equal(evicted, other));
 	assert_false(spool_evict_next(&s, 0, 1, UINT64_MAX, &evicted));
-	assert_false(spool_expire_promised(&s, 500, &evicted));
 	const struct output_request footer = {.attempt = kept, .offset = {END + 1024}};
 
-	promised_handle_read(&s, &footer, 16, 1000, outbox);
+	promised_handle_read(&s, &footer, 16, outbox);
 	assert_int_equal(promised_state(&s, kept), RESULT_PROMISED);
-	promised_handle_read(&s, &(struct output_request){.attempt = kept}, END, 1000, outbox);
+	promised_handle_read(&s, &(struct output_request){.attempt = kept}, END, outbox);
 	assert_int_equal(promised_state(&s, kept), RESULT_SENT);
 	assert_false(spool_evict_next(&s, 0, 1, UINT64_MAX, &evicted));
 	promised_set_state(&s, kept, RESULT_RELEASED, outbox);
@@ -75,7 +74,7 @@ static void step_that_ends_after_the_clock_was_set_back_is_the_last(void **state
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(kept_results_survive_pressure_and_their_first_expiry),
+		cmocka_unit_test(kept_results_survive_pressure),
 		cmocka_unit_test(step_that_ends_after_the_clock_was_set_back_is_the_last)};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -44,22 +44,6 @@ static void what_it_can_not_hold_it_refuses(void **state)
 	world_end(w);
 }
 
-static void a_keeper_of_an_older_program_is_given_nothing_that_has_terms(void **state)
-{
-	struct world *w = world_make();
-	struct attempt_report r;
-
-	(void)state;
-	w->can_hold = 0;
-	keeper_dies(w);
-	join(w, 4);
-	say_order_on(w, 1, &(struct exec_options){.limits.memory = 1u << 30});
-	assert_int_equal(reported_kind(w, 1, &r), REPORT_REFUSED);
-	say_order(w, anna, 4, 2);
-	assert_int_equal(w->spawns, 1);
-	world_end(w);
-}
-
 static void the_director_is_told_what_the_next_keeper_can_hold(void **state)
 {
 	struct world *w = world_make();
@@ -71,21 +55,6 @@ static void the_director_is_told_what_the_next_keeper_can_hold(void **state)
 	keeper_dies(w);
 	pass(w, SECOND);
 	assert_int_equal(last_attach(w).capabilities, EXEC_CAP_SECRETS | EXEC_CAP_CPU);
-	world_end(w);
-}
-
-static void a_keeper_of_an_older_program_finds_the_directory_that_it_writes_to(void **state)
-{
-	struct world *w = world_make();
-
-	(void)state;
-	w->can_hold = 0;
-	join(w, 4);
-	w->disk_holds = true;
-	say_order(w, anna, 4, 1);
-	assert_int_equal(w->spawns, 0);
-	release_disk(w);
-	assert_int_equal(w->spawns, 1);
 	world_end(w);
 }
 
@@ -130,10 +99,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(what_it_can_not_hold_it_refuses),
-		cmocka_unit_test(a_keeper_of_an_older_program_is_given_nothing_that_has_terms),
 		cmocka_unit_test(the_director_is_told_what_the_next_keeper_can_hold),
-		cmocka_unit_test(
-			a_keeper_of_an_older_program_finds_the_directory_that_it_writes_to),
 		cmocka_unit_test(a_secret_reaches_the_child_and_never_the_disk),
 		cmocka_unit_test(a_secret_that_went_with_its_agent_is_no_reason_to_begin_without),
 	};

@@ -12,13 +12,16 @@ static void ask_output(struct world *w, uint8_t number, uint64_t from, uint64_t 
 
 	buffer_init(&arguments, 256);
 	pack_init(&p, &arguments);
-	pack_array(&p, 6);
+	pack_array(&p, 9);
 	pack_id(&p, job(number).job);
 	pack_u64(&p, 0);
 	pack_u64(&p, 1);
 	pack_u64(&p, from);
 	pack_u64(&p, 0);
 	pack_u64(&p, wait_ms);
+	pack_u64(&p, 0);
+	pack_u64(&p, 4096);
+	pack_u64(&p, 4096);
 	SAY(w, bert, FRAME_REQUEST, rpc_request_encode,
 	    &(struct rpc_request){
 		    .method = RPC_OUTPUT, .node = self, .arguments = buffer_bytes(&arguments)});
@@ -193,7 +196,6 @@ static void a_cut_is_skipped_and_said(void **state)
 	struct output_request question = news;
 	struct world *w = world_make();
 	struct output_chunk piece;
-	struct output old;
 
 	(void)state;
 	join(w, 4);
@@ -208,9 +210,6 @@ static void a_cut_is_skipped_and_said(void **state)
 	assert_true(got(w, &question, &piece));
 	assert_int_equal(piece.offset[STREAM_OUT], 6);
 	assert_true(bytes_equal(piece.body[STREAM_OUT], BYTES("gh")));
-	ask_output(w, 1, 3, 0); /* who can not be told is refused, and gets no zeros */
-	assert_true(answered(w, &old));
-	assert_int_equal(old.code, EXIT_ERROR);
 	world_end(w);
 }
 
