@@ -57,15 +57,6 @@ threading.excepthook = fail_from_thread
 sys.excepthook = report_failure
 
 
-def previous_release(commit):
-    """The witan program of an earlier commit. Call this before begin()."""
-    result = run(ROOT / "test/lab/build-previous", commit, code=None, timeout=1800)
-    if result.returncode:
-        print(result.stderr, end="")
-        sys.exit(result.returncode)
-    return Path(result.stdout.strip())
-
-
 def wait_for(description, probe, timeout=60):
     """Return the first true result of probe(). A failed command or connection counts as false."""
     deadline = time.monotonic() + timeout

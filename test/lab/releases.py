@@ -1,24 +1,35 @@
-"""Chooses and installs the releases that the upgrade labs start from."""
-import os
+"""Builds and installs the release that the upgrade labs start from. test/lab/previous names it."""
 import re
 import shutil
-import subprocess
 import sys
 from pathlib import Path
 
 import cluster
 
 
-def chosen_commit(oldest: str) -> str:
-    """$FROM. Without it, the lab runs once for each release since `oldest`, and this call does not return."""
-    if "FROM" in os.environ:
-        return os.environ["FROM"]
-    commits = re.findall(r"(?m)^\w+$", (cluster.ROOT / "test/lab/previous").read_text())
-    for commit in commits[:commits.index(oldest) + 1]:
-        code = subprocess.call([sys.executable, "-B", *sys.argv], env={**os.environ, "FROM": commit})
-        if code != 0:
-            sys.exit(code)
-    sys.exit(0)
+def build(*commit: str) -> Path:
+    """The witan program of a commit, by default the previous release. Call this before cluster.begin()."""
+    result = cluster.run(cluster.ROOT / "test/lab/build-previous", *commit, code=None, timeout=1800)
+    if result.returncode:
+        print(result.stderr, end="")
+        sys.exit(result.returncode)
+    return Path(result.stdout.strip())
+
+
+def previous() -> Path:
+    """The witan program of the previous release. Call this before cluster.begin()."""
+    return build()
+
+
+def source_of(witan: Path) -> Path:
+    """The source tree of a program that build() has returned."""
+    return witan.parents[2]
+
+
+def latest_level(source: Path = cluster.ROOT) -> int:
+    """The state level that a cluster reaches when all its nodes are built from this source tree."""
+    header = (source / "sched/state/schema_version.h").read_text()
+    return int(re.findall(r"(?m)^#define SCHEMA_LATEST\s+(\d+)", header)[0])
 
 
 def install(witan: Path, directory: Path) -> None:

@@ -5,7 +5,7 @@
         builder plus git, make and a clone in which the quick start has built the package
           source  plus this version and the previous one, built for `make install`
         stock   plus the package file and its declared dependencies, since the VMs have no outside network
-          upgradable  plus the package file of 0.3.0, in ~/previous
+          upgradable  plus the package file of the previous release, in ~/previous
 """
 import functools
 import hashlib
@@ -16,8 +16,7 @@ from rootfs import Rootfs, host
 from support import TOP, USER, quick_start
 
 CODENAMES = {12: "bookworm", 13: "trixie"}
-PREVIOUS = "65bd012"
-FIRST_WITH_MEMBERS = "a61556d5"  # 0.3.0
+PREVIOUS = (TOP / "test/lab/previous").read_text().split()[-1]
 # Unit tests that talk to the kernel. The source suite runs them in the VM.
 KERNEL_TESTS = [f"build/release/test/unit/sched/keeper/os/test_{name}" for name in
                 ("keeper_process", "keeper_tree", "exec", "output_pump", "dir_pool", "self_test_run")]
@@ -132,7 +131,7 @@ class Release:
         scratch = self.rootfs("previous-builder")
         scratch.remove()
         scratch.copy_from(self.builder)
-        host(*GIT, "archive", "--prefix=previous/", "-o", scratch.path / "srv/previous.tar", FIRST_WITH_MEMBERS)
+        host(*GIT, "archive", "--prefix=previous/", "-o", scratch.path / "srv/previous.tar", PREVIOUS)
         scratch.run("tar -xf /srv/previous.tar && cd previous && make deb")
         package, = (scratch.path / f"home/{USER}/previous/build").glob("witan_*.deb")
         root.run("mkdir previous")
@@ -142,12 +141,10 @@ class Release:
     @cached(uses_source=True)
     def source(self, root):
         root.copy_from(self.builder)
-        root.install("libcmocka-dev procps")  # the previous units need /bin/kill
+        root.install("libcmocka-dev procps")
         self.add_dependencies(root)
         host(*GIT, "archive", "--prefix=previous/", "-o", root.path / "srv/previous.tar", PREVIOUS)
         root.run("tar -xf /srv/previous.tar")
-        if self.number >= 13:
-            root.run("sed -i '/^PKGS/s/msgpack/msgpack-c/' previous/Makefile")
         root.run("make -C previous -j$(nproc) MODE=release CFLAGS='-g0 -w'")
         root.run("cd witan && sudo make -j$(nproc) install DESTDIR=/srv/staged")
         root.run(f"make -C witan -j$(nproc) MODE=release {' '.join(KERNEL_TESTS)}")

@@ -4,7 +4,6 @@ from support import TOP, USER, expect
 
 PAGE = (TOP / "conf/guide/agent.md").read_text()
 SESSION = "export XDG_RUNTIME_DIR=/run/user/$UID"
-# From the manual of 0.5.0.
 TRANSIENT = ("systemd-run --user -p KillMode=process witan agent --key-file ~/cluster.key --expect 1 "
              "--job_cgroup=/sys/fs/cgroup/user.slice/user-$UID.slice/user@$UID.service/jobs")
 

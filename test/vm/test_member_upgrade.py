@@ -1,4 +1,4 @@
-"""From the package of 0.3.0 to this one, on scheduler a and member-only node b. Each test has its own machines."""
+"""From the previous release's package to this one, on scheduler a and member-only node b, in each security mode."""
 import contextlib
 
 from checks import INSTALL
@@ -34,7 +34,8 @@ def check_member(a, b, identity):
 def check_upgrade(a, b, order):
     identity = b.rows("status")[0]["id"]
     for machine in order:
-        assert machine.rows("status")[0]["version"].startswith("0.3.0")
+        previous = machine.run("dpkg-deb -f previous/witan_*.deb Version")
+        assert machine.rows("status")[0]["version"].startswith(previous)
         machine.run(INSTALL)
         version = machine.run("dpkg-deb -f witan_*.deb Version")
         machine.until("witan status -o jsonl", f'"version":"{version}')

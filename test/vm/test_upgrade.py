@@ -4,39 +4,27 @@ from checks import RunningJob, job
 from machine import machines
 from support import expect
 
-CGROUP = "/sys/fs/cgroup/system.slice/scheduler.service"
-
 
 def setup(release):
     return machines(release, release.source, "upgrade", 2)
 
 
-def test_previous_release_breaks_its_cgroup(a, b):
-    a.run("cd previous && sudo make install && sudo witan init")
-    expect(job(a, "true", "--name before", code=126), "Operation not supported")
-    assert a.root(f"cat {CGROUP}/cgroup.type") == "domain threaded"
-
-
 def test_running_job_survives_the_workers_upgrade(a, b):
+    a.run("cd previous && sudo make install && sudo witan init")
+    job(a, "exit 3", "--name before", code=3)
     b.run("cd previous && sudo make install")
-    # The two ways to get a working node with that release.
-    b.drop_in("worker", "DelegateSubgroup=agent" if b.release.number >= 13 else "Environment=WITAN_JOB_CGROUP=none")
     b.run(f"sudo witan join {a.root('witan invite')} --role worker")
-    a.until("witan workers", r"\A.*\n.* b .* connected .*\Z")
-    running = RunningJob(b)
-    b.root("sed -i /WITAN_JOB_CGROUP/d /etc/systemd/system/worker.service.d/override.conf")
+    a.until("witan workers", r"\bb .* connected ")
+    running = RunningJob(b, "--on node=b")
     b.run("cd witan && sudo make install && sudo systemctl restart worker")
     running.finish()
     b.until("witan status -o jsonl", '"self_test":"passed"')
     checks.kernel_enforces_limits(b)
 
 
-def test_package_repairs_the_threaded_cgroup(a, b):
-    # Like an old keeper that holds an exit status, this keeps systemd from recreating the cgroup.
-    a.root(f"setsid -f sh -c 'echo 0 >{CGROUP}/cgroup.procs; exec sleep 600'")
+def test_package_replaces_the_install_from_source(a, b):
     a.run(expect(a.run(checks.INSTALL), r"hides the package's command; run: (.*?)\r?$")[1])
     a.until("witan status -o jsonl", '"self_test":"passed"')
-    assert a.root(f"cat {CGROUP}/cgroup.type") == "domain"
     checks.reload_works(a, "scheduler")
     a.until("witan jobs --all", "before +failed")
     assert a.root("systemctl is-enabled scheduler") == "enabled"

@@ -1,0 +1,1 @@
+../oci_images.py
