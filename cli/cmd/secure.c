@@ -83,8 +83,8 @@ const struct command secure_command = {
 	.name = "secure",
 	.summary = "Convert a running cluster to secure mode",
 	.description = "Gives every node a certificate for its current role, and replaces all keys "
-		       "that workers have seen. Jobs continue. Run it as root on a scheduler, once "
-		       "every node has been upgraded. Asks for confirmation.\n"
+		       "that workers have seen. Jobs continue. Run it as root on a scheduler. "
+		       "Asks for confirmation.\n"
 		       "The conversion continues if the command is interrupted or the director "
 		       "fails; run it again to follow.",
 	.options = {secure_options, keys_wait_options, yes_options, output_options},

@@ -15,6 +15,7 @@
 #include "cli/setup/address.h"
 #include "cli/setup/ports.h"
 #include "core/proto/node_columns.h"
+#include "core/proto/release.h"
 #include "core/proto/status_values.h"
 #include "net/os/interfaces.h"
 
@@ -205,7 +206,13 @@ static void check_node_status(struct doctor *d, struct bytes status)
 	doctor_check_gpus(d);
 	doctor_check_running_replica(d, status);
 	check_node_address(d, status);
-	if (strcmp(version, WITAN_VERSION) != 0) {
+	if (release_is_too_old(version)) {
+		finding_failed(&d->findings, "node's version",
+			       "stop all nodes of the cluster with `witan node stop`, and start "
+			       "them again",
+			       "%s is running, which cannot work with the installed %s", version,
+			       WITAN_VERSION);
+	} else if (strcmp(version, WITAN_VERSION) != 0) {
 		finding_failed(&d->findings, "node's version", doctor_restart_command(d).s,
 			       "%s is running, but %s is installed", version, WITAN_VERSION);
 	}

@@ -92,7 +92,7 @@
 	X(JOB_COLUMN_END_CAUSE, TEXT, "END CAUSE", IN_BOTH(IN_CLIENT),                             \
 	  API("end_cause", "Null until it has ended", .choices = end_cause_names))                 \
 	X(JOB_COLUMN_NUMBER, NUMBER, "NUMBER", IN_WIDE | IN_DETAIL(IN_TABLE) | TYPED_ONLY,         \
-	  API("number", "Names the job as nNUMBER; null until all nodes support numbers"))         \
+	  API("number", "Names the job as nNUMBER; null if it has none"))                          \
 	X(JOB_COLUMN_EXPECTED_START, TIME, "EXPECTED START",                                       \
 	  IN_JSON | IN_DETAIL(IN_TABLE) | TYPED_ONLY,                                              \
 	  API("expected_start_at", "When a waiting job should start; null if that is unknown"))    \

@@ -63,7 +63,6 @@ struct problem_description {
 	enum problem_severity severity;
 	enum health_level level; /* HEALTH_OK unless it is a health condition */
 	uint32_t after_s;        /* a state that is normal while brief is listed after this time */
-	bool is_since_0_6;       /* true for every new kind; see problem_listing.h */
 };
 
 const struct problem_description *problem_describe(enum problem_kind kind);

@@ -64,10 +64,6 @@
 	  "this node reaches the director only through another scheduler", \
 	  "repair the network path to the director; `witan doctor` tests it", \
 	  .level = HEALTH_DEGRADED) \
-	X(PROBLEM_OLD_SCHEDULER, "old-scheduler", NODE, ERROR, \
-	  "a scheduler older than 0.3 takes this node for a worker", \
-	  "upgrade the schedulers; `witan members -o wide` has their versions", \
-	  .level = HEALTH_DEGRADED) \
 	\
 	/* --- a node's machine --- */ \
 	X(PROBLEM_DISK_FULL, "disk-full", NODE, ERROR, "the disk of its data directory is full", \
@@ -97,8 +93,7 @@
 	  "restore the address, or restart the node to select another") \
 	X(PROBLEM_HEARS_NOBODY, "hears-nobody", VIEW, WARNING, \
 	  "it has heard from no other member for a few seconds", \
-	  "check its network, and whether the other machines run", \
-	  .is_since_0_6 = true) \
+	  "check its network, and whether the other machines run") \
 	X(PROBLEM_CLONED, "cloned", NODE, ERROR, "another node runs with its identity", \
 	  "stop the clone, empty its data directory, and join it again") \
 	X(PROBLEM_NO_DESCRIPTORS, "no-descriptors", NODE, ERROR, \
@@ -122,20 +117,16 @@
 	  "fix the cause; the worker repeats the epilog, and then takes jobs again") \
 	X(PROBLEM_ROOT_COMMAND_EXPOSED, "root-command-exposed", NODE, WARNING, \
 	  "root runs a file that another user can change", \
-	  "move it to a directory that only root can write, such as /usr/local/sbin, and give it to root", \
-	  .is_since_0_6 = true) \
+	  "move it to a directory that only root can write, such as /usr/local/sbin, and give it to root") \
 	X(PROBLEM_SETUP_FAILING, "setup-failing", NODE, WARNING, "jobs cannot be set up there", \
-	  "repair the mount, directory or device that they need, then retry them", \
-	  .is_since_0_6 = true) \
+	  "repair the mount, directory or device that they need, then retry them") \
 	X(PROBLEM_JOB_UNKILLABLE, "job-unkillable", NODE, WARNING, \
 	  "a job has outlived SIGKILL, as when a mount or a device hangs", \
 	  "`ps -eo pid,stat,wchan,cmd` there shows what it waits for; repair that, or reboot " \
-	  "the machine", \
-	  .is_since_0_6 = true) \
+	  "the machine") \
 	X(PROBLEM_JOB_OVERDUE, "job-overdue", NODE, WARNING, \
 	  "a job's start or end, or the move of its results, makes no progress", \
-	  "see that worker's log, and `witan why` for the job", .after_s = 45, \
-	  .is_since_0_6 = true) \
+	  "see that worker's log, and `witan why` for the job", .after_s = 45) \
 	X(PROBLEM_JOBS_AT_RISK, "jobs-at-risk", NODE, ERROR, \
 	  "it has no director, so its jobs will be killed", \
 	  "start a scheduler, or repair the network path to it, before then", .after_s = 3) \
@@ -148,8 +139,7 @@
 	X(PROBLEM_WORKER_ABSENT, "worker-absent", VIEW, WARNING, \
 	  "it was shut down, and has not come back", \
 	  "start it; if it is to stay off: witan node disable NODE_ID; if it is gone: witan node remove NODE_ID", \
-	  .after_s = 45, \
-	  .is_since_0_6 = true) \
+	  .after_s = 45) \
 	X(PROBLEM_WORKER_DISCONNECTED, "worker-disconnected", DIRECTOR, ERROR, \
 	  "not connected to the director", "run `witan doctor` on that machine", .after_s = 5) \
 	X(PROBLEM_WORKER_INCOMPATIBLE, "worker-incompatible", DIRECTOR, ERROR, \
@@ -189,8 +179,7 @@
 	  .after_s = 30) \
 	X(PROBLEM_OVERDUE, "overdue", DIRECTOR, WARNING, \
 	  "a connection, reboot or key rotation makes no progress", \
-	  "see the log of the node that it waits for, and run `witan doctor` there", .after_s = 45, \
-	  .is_since_0_6 = true) \
+	  "see the log of the node that it waits for, and run `witan doctor` there", .after_s = 45) \
 	X(PROBLEM_RESULTS_FULL, "results-full", DIRECTOR, WARNING, \
 	  "jobs that save results wait for room", \
 	  "fetch or delete results: see `witan node results NODE`") \

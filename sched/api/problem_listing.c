@@ -58,21 +58,6 @@ enum err problem_list_encode(const struct problem_list *list, struct buffer *out
 	return err;
 }
 
-enum err problem_list_encode_part(const struct problem_list *list, bool is_since_0_6,
-				  struct buffer *out)
-{
-	struct listing_builder listing;
-
-	problem_list_to_listing(&(struct problem_list){0}, &listing);
-	for (uint32_t i = 0; i < list->count; i++)
-		if (problem_describe(list->items[i].kind)->is_since_0_6 == is_since_0_6)
-			listing_add_row(&listing, problem_cell, &list->items[i]);
-	const enum err err = listing_encode(&listing, out);
-
-	listing_fini(&listing);
-	return err;
-}
-
 static struct listing_cell read_cell(const struct table *table, uint32_t row,
 				     enum problem_column column)
 {

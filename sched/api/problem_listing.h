@@ -33,8 +33,5 @@ void problem_list_to_listing(const struct problem_list *list, struct listing_bui
 MUST_USE enum err problem_list_encode(const struct problem_list *list, struct buffer *out);
 /* UPGRADE_FROM(0.6.0): its nodes leave out some kinds unless a request has these arguments. */
 #define PROBLEMS_OF_ALL_KINDS BYTES("\x91\xc3")
-/* Only the entries whose kind has this `is_since_0_6`. */
-MUST_USE enum err problem_list_encode_part(const struct problem_list *list, bool is_since_0_6,
-					   struct buffer *out);
 /* Add the entries to an unfinished list. On error it adds none. */
 MUST_USE enum err problem_list_decode(struct bytes encoded, struct problem_list *list);

@@ -59,7 +59,7 @@ static struct sweep_counts read_array_counts(const struct table *job)
 	return counts;
 }
 
-/* An archived job is `done` either way, and the oldest directors say no more. */
+/* An archived job is `done` either way, so its state alone is only a fallback. */
 static bool has_succeeded(const struct table *job, enum job_state state)
 {
 	const struct listing_cell cell = column_read(job, 0, &job_columns[JOB_COLUMN_SUCCEEDED]);
