@@ -200,6 +200,19 @@ static void output_protocol(void **state)
 
 static void job_records(void **state)
 {
+	/* The second has the same job, from before its end reason and archived state were stored. */
+	static const char archived[] =
+		"dc004901c410aa000000000000000000000000000000040001c410bb000000000000000000000000"
+		"0000000203050607089a91a17890a0a0a00000000000090a0b0c0dc4016fc40165a1720ec410cc00"
+		"00000000000000000000000000000f109090c311121314c2c410ff00000000000000000000000000"
+		"000015a17716179118191ac3a00090c200c0000000c2c20000000000c200c2c2c20000c2c200c200"
+		"c20108";
+	static const char archived_without_reasons[] =
+		"dc002a01c410aa000000000000000000000000000000040001c410bb000000000000000000000000"
+		"0000000203050607089a91a17890a0a0a00000000000090a0b0c0dc4016fc40165a1720ec410cc00"
+		"00000000000000000000000000000f109090c311121314c2c410ff00000000000000000000000000"
+		"000015a17716179118191ac3";
+	struct job old;
 	const struct job_spec spec = {.command = BYTES("\x91\xa1x")};
 	const struct step_result result = {.state = 1,
 					   .worker = a,
@@ -225,21 +238,20 @@ static void job_records(void **state)
 	       "dc001501c410aa000000000000000000000000000000030000c41000000000000000000000000000"
 	       "0000000000000000009a91a17890a0a0a000000000000000000000c400c400a0",
 	       .id = a, .state = JOB_QUEUED, .spec = spec);
-	EXPECT(job,
-	       "dc002a01c410aa000000000000000000000000000000040001c410bb000000000000000000000000"
-	       "0000000203050607089a91a17890a0a0a00000000000090a0b0c0dc4016fc40165a1720ec410cc00"
-	       "00000000000000000000000000000f109090c311121314c2c410ff00000000000000000000000000"
-	       "000015a17716179118191ac3",
-	       .id = a, .state = JOB_EXECUTING, .attempt = 1, .worker = b, .worker_boot = 2,
-	       .rejections = 3, .uid = 5, .submitted_us = 6, .assigned_us = 7, .ended_us = 8,
-	       .spec = spec, .exit_code = 9, .signal = 10, .started_us = 11, .out_size = 12,
-	       .err_size = 13, .out_tail = BYTES("o"), .err_tail = BYTES("e"), .reason = "r",
-	       .failed_tries = 14, .workdir_worker = c, .workdir_attempt = 15, .due_us = 16,
-	       .archived_unsuccessful = true,
+	EXPECT(job, archived, .id = a, .state = JOB_EXECUTING, .attempt = 1, .worker = b,
+	       .worker_boot = 2, .rejections = 3, .uid = 5, .submitted_us = 6, .assigned_us = 7,
+	       .ended_us = 8, .spec = spec, .exit_code = 9, .signal = 10, .started_us = 11,
+	       .out_size = 12, .err_size = 13, .out_tail = BYTES("o"), .err_tail = BYTES("e"),
+	       .reason = "r", .failed_tries = 14, .workdir_worker = c, .workdir_attempt = 15,
+	       .due_us = 16, .archived_unsuccessful = true,
 	       .progress = {.next_index = 17, .succeeded = 18, .failed = 19, .retried_us = 20},
 	       .array_id = fence.store, .array_index = 21, .owner = "w",
 	       .usage = {.cpu_us = 22, .peak_memory = 23}, .devices = {{24}},
-	       .losses = {.count = 25, .last_attempt = 26, .limit_reached = true});
+	       .losses = {.count = 25, .last_attempt = 26, .limit_reached = true},
+	       .end_reason = END_REASON_OTHER, .archived_state = JOB_FAILED);
+	assert_int_equal(job_decode(from_hex(archived_without_reasons), &old), OK);
+	assert_int_equal(job_encode(&old, &out), OK);
+	expect_output(archived);
 	step_results_set((struct bytes){0}, 1, &result, &out);
 	expect_output("92909801c410aa000000000000000000000000000000020304050607");
 	parallel_steps_encode(true, &step, 1, &out);

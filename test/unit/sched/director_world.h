@@ -114,7 +114,7 @@ struct world {
 	uint32_t reads, reads_most;       /* of files; at one time */
 	struct buffer large;              /* the last answer that has no room in `answer` */
 	void (*observe)(struct world *w); /* optional; called after each delivery */
-	/* Required if a test changes the timeout of a running job. */
+	/* Optional; without it, workers ignore FRAME_TIMEOUT. */
 	void (*receive_timeout)(struct world *w, struct fake *f, struct bytes body);
 };
 
@@ -375,7 +375,8 @@ static void fake_hear(struct world *w, struct fake *f, const struct effect *e)
 		}
 		break;
 	case FRAME_TIMEOUT:
-		w->receive_timeout(w, f, e->frame.body);
+		if (w->receive_timeout)
+			w->receive_timeout(w, f, e->frame.body);
 		break;
 	case FRAME_REBOOT:
 	case FRAME_MOVE_STATES:

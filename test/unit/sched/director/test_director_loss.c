@@ -233,8 +233,8 @@ static void when_the_lease_is_over_a_job_begins_again_elsewhere_as_attempt_two(v
 	assert_int_equal(look(w, job).attempt, 2);
 	assert_int_equal(director_stats(w->director[0]).lost, 1);
 	/* The first attempt's result comes late: acknowledged, and not recorded. */
-	w->commits = 0;
 	world_connect(w, 0);
+	w->commits = 0;
 	end_job(w, 0, job, 9);
 	assert_int_equal(w->worker[0].count, 0);
 	assert_int_equal(w->commits, 0);

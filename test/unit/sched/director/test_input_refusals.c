@@ -38,7 +38,7 @@ static void the_director_checks_an_upload_that_a_job_found_damaged(void **state)
 	struct buffer body;
 
 	(void)state;
-	worker->can_hold = EXEC_CAP_FILES | EXEC_CAP_UPLOAD_PARTS | EXEC_CAP_PACK_HEADS;
+	worker->can_hold = EXEC_CAP_FILES;
 	world_connect(w, 0);
 	buffer_init(&body, FRAME_MAX);
 	const struct id job = submitted_id(

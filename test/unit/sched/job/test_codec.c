@@ -50,6 +50,7 @@ static struct job full(void)
 			    .err_size = 15,
 			    .out_tail = BYTES("out"),
 			    .err_tail = BYTES("e\0r"),
+			    .end_reason = END_REASON_TIMEOUT,
 			    .reason = "timeout"};
 }
 

@@ -1,4 +1,4 @@
-/* Job specs are stored and sent to older nodes, so their released encodings must never change. */
+/* Job specs are stored and sent to other nodes, so their released encodings must never change. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -105,35 +105,12 @@ static void steps_keep_their_encoding(void **state)
 	buffer_fini(&encoded);
 }
 
-static void attributes_keep_their_schema_version(void **state)
-{
-	const struct {
-		struct job_spec spec;
-		uint32_t version;
-	} cases[] = {
-		{{.name = "name", .priority = 1, .constraints = BYTES("\x90")}, 1},
-		{{.group = "group"}, 2},
-		{{.exec_options.limits.processes = 1}, 2},
-		{{.dependencies = BYTES("\x91\xa7ok:7f3a")}, 3},
-		{{.keep = true, .array.step = 1}, 3},
-		{{.kind = "kind", .keep = true}, 5},
-		{{.lines.count = 1}, 5},
-		{{.resources = "gpu=1"}, 5},
-		{{.exec_options.files.download = BYTES("out\n")}, 5},
-	};
-
-	(void)state;
-	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++)
-		assert_int_equal(job_spec_schema_version(&cases[i].spec), cases[i].version);
-}
-
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(base_fields_keep_their_encoding),
 		cmocka_unit_test(extensions_keep_their_encoding),
 		cmocka_unit_test(steps_keep_their_encoding),
-		cmocka_unit_test(attributes_keep_their_schema_version),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -111,16 +111,6 @@ static uint32_t records(const struct world *w)
 	return count;
 }
 
-static void an_array_waits_until_every_node_knows_what_it_is(void **state)
-{
-	struct world *w = world_open(100);
-	struct job_array a = {.first = 1, .last = 2, .step = 1};
-
-	(void)state;
-	assert_int_equal(answer_of(w, hand_in(w, a, ""))->code, EXIT_NO_DIRECTOR);
-	world_close(w);
-}
-
 static void an_element_comes_to_be_when_it_begins(void **state)
 {
 	struct world *w = upgraded();
@@ -474,7 +464,6 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(reelected_director_repeats_parallel_step_of_element),
-		cmocka_unit_test(an_array_waits_until_every_node_knows_what_it_is),
 		cmocka_unit_test(an_element_comes_to_be_when_it_begins),
 		cmocka_unit_test(every_element_runs_once_and_then_the_array_is_done),
 		cmocka_unit_test(no_more_run_at_one_time_than_it_says),

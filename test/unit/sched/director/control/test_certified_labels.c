@@ -228,16 +228,6 @@ static void shared_key_mode_refuses(void **state)
 	expect_all_refused(empty_world(state), "need secure mode");
 }
 
-static void older_scheduler_causes_refusal(void **state)
-{
-	struct world *w = *state = world_open(100);
-
-	w->level = SCHEMA_CERTIFIED - 1;
-	world_lead(w, 0);
-	make_secure(w);
-	expect_all_refused(w, "upgrade them");
-}
-
 static void malformed_input_is_refused(void **state)
 {
 	static const char *const constraints[] = {" certified:tier:a", "certified:tier",
@@ -298,7 +288,6 @@ int main(void)
 		trace_test(waiting_job_starts_when_its_worker_is_certified),
 		trace_test(labels_outlast_rejoining_removal_and_failover),
 		trace_test(shared_key_mode_refuses),
-		trace_test(older_scheduler_causes_refusal),
 		trace_test(malformed_input_is_refused),
 		trace_test(limit_drops_oldest_absent_node),
 	};

@@ -129,22 +129,6 @@ static void generated_key_expires_before_a_chosen_one(void **state)
 	assert_int_equal(settle(w), 4);
 }
 
-static void older_cluster_refuses_keys(void **state)
-{
-	struct world *w = *state = world_open(100);
-
-	memset(&trace, 0, sizeof(trace));
-	w->level = SCHEMA_CHANGE_KEYS - 1;
-	world_lead(w, 0);
-	connect_worker(w, "w1");
-	submit_job(w, (struct wanted){0});
-	assert_int_equal(settle(w), 1);
-	assert_int_equal(answer_of(w, send_retry(w, "key", 0))->code, EXIT_USAGE);
-	assert_int_equal(settle(w), 1);
-	assert_true(has_succeeded(w, send_retry(w, "", 0)));
-	assert_int_equal(settle(w), 2);
-}
-
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -152,7 +136,6 @@ int main(void)
 		trace_test(repetition_waits_for_the_first_try),
 		trace_test(key_belongs_to_its_caller),
 		trace_test(generated_key_expires_before_a_chosen_one),
-		trace_test(older_cluster_refuses_keys),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -140,28 +140,6 @@ static void restore_is_audited_once_and_last(void **state)
 	assert_int_equal(log->records[1].time_us, restored.generation.wall_us);
 }
 
-static void older_directors_can_read_every_time_from_the_key(void **state)
-{
-	struct world *w = world_open(100);
-	struct bytes key = state_key_prefix(STATE_AUDIT), value, name;
-	struct audit_record record;
-
-	(void)state;
-	w->level = SCHEMA_AUDIT_TIME - 1;
-	world_lead(w, 0);
-	world_connect(w, 0);
-	w->wall_us += AHEAD_US;
-	audit(w, "disable");
-	w->wall_us -= AHEAD_US;
-	audit(w, "enable");
-	assert_int_equal(kv_next(w->kv, key, &key, &value), OK);
-	assert_int_equal(state_key_kind(key, &name), STATE_AUDIT);
-	assert_int_equal(audit_record_decode(value, &record), OK);
-	assert_int_equal(record.time_us, 0);
-	assert_now(w, state_key_position(name));
-	world_close(w);
-}
-
 static void new_director_dates_its_role_by_its_clock(void **state)
 {
 	struct world *w = *state;
@@ -217,7 +195,6 @@ int main(void)
 		WORLD_TEST(audit_log_keeps_the_order_of_the_actions),
 		WORLD_TEST(full_audit_log_evicts_the_records_of_the_wrong_clock),
 		WORLD_TEST(restore_is_audited_once_and_last),
-		cmocka_unit_test(older_directors_can_read_every_time_from_the_key),
 		WORLD_TEST(new_director_dates_its_role_by_its_clock),
 		WORLD_TEST(submission_waits_for_the_rewind),
 		WORLD_TEST(stale_job_does_not_keep_the_wrong_time),

@@ -69,16 +69,6 @@ static void who_names_a_job_that_is_not_there_is_refused(void **state)
 	world_close(w);
 }
 
-static void nobody_waits_before_every_node_knows_how(void **state)
-{
-	struct world *w = world_open(100);
-	struct id first = submit_good(w, ON_LOST_RESTART);
-
-	(void)state;
-	assert_int_equal(answer_of(w, hand_in(w, &first, 1, false, 8))->code, EXIT_NO_DIRECTOR);
-	world_close(w);
-}
-
 static void a_job_begins_when_all_have_ended_and_says_until_then_for_whom_it_waits(void **state)
 {
 	struct world *w = upgraded();
@@ -236,7 +226,6 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(who_names_a_job_that_is_not_there_is_refused),
-		cmocka_unit_test(nobody_waits_before_every_node_knows_how),
 		cmocka_unit_test(
 			a_job_begins_when_all_have_ended_and_says_until_then_for_whom_it_waits),
 		cmocka_unit_test(only_success_lets_go_who_asks_for_it),

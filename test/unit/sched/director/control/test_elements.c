@@ -711,26 +711,6 @@ static void array_with_a_stopped_element_leaves_the_history(void **state)
 	assert_int_equal(entry_count(w), 0);
 }
 
-static void older_cluster_shows_and_cancels_but_stores_nothing_new(void **state)
-{
-	struct world *w = *state = world_open(100);
-
-	w->level = SCHEMA_ELEMENTS - 1;
-	world_lead(w, 0);
-	const struct id first = submit_array(w, 2, 0, NULL), second = submit_array(w, 2, 0, &first);
-	const struct reference element = element_reference(first, 0);
-
-	assert_int_equal(state_of(w, element.s), JOB_QUEUED);
-	assert_int_equal(request_action(w, element.s, JOB_ACTION_STOP), EXIT_NO_DIRECTOR);
-	assert_int_equal(request_action(w, element.s, JOB_ACTION_CANCEL), EXIT_OK);
-	assert_int_not_equal(request_action(w, element.s, JOB_ACTION_RETRY), EXIT_OK);
-	world_connect(w, 0);
-	state_is(w, second, JOB_PENDING, "");
-	end_job(w, 0, job_array_element_id(first, 1), 0);
-	end_job(w, 0, job_array_element_id(second, 1), 0);
-	state_is(w, second, JOB_FAILED, "1 of 2 cancelled");
-}
-
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -745,7 +725,6 @@ int main(void)
 		trace_test(counts_and_start_time_outlast_the_history),
 		trace_test(changed_element_goes_before_a_job_that_outranks_its_array),
 		trace_test(array_with_a_stopped_element_leaves_the_history),
-		trace_test(older_cluster_shows_and_cancels_but_stores_nothing_new),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

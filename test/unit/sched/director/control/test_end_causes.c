@@ -44,19 +44,18 @@ static void report_end(struct world *w, const struct job_entry *job, int32_t cod
 	world_pump(w);
 }
 
-static struct world *world_at_level(void **state, uint32_t level)
+static struct world *world_with_worker(void **state)
 {
 	struct world *w = *state = world_open(100);
 
 	memset(&trace, 0, sizeof(trace));
-	w->level = level;
-	world_lead(w, 0);
 	add_worker(w, 0, 4, 4);
 	return w;
 }
 
-static void check_job_with_failed_prerequisite(struct world *w)
+static void job_cancelled_by_its_prerequisite_stays_cancelled(void **state)
 {
+	struct world *w = world_with_worker(state);
 	const struct job_entry *first = SUBMIT(ALICE, .name = "first");
 	struct job_dependency dependency = {.condition = DEPENDENCY_SUCCEEDED};
 	AUTO_BUFFER encoded = BUFFER_INIT(JOB_TEXT_MAX);
@@ -72,18 +71,9 @@ static void check_job_with_failed_prerequisite(struct world *w)
 	archiving_keeps(w, first->id, END_CAUSE_EXIT_CODE);
 }
 
-static void job_cancelled_by_its_prerequisite_stays_cancelled(void **state)
+static void aborted_job_with_two_tasks_stays_aborted(void **state)
 {
-	check_job_with_failed_prerequisite(world_at_level(state, SCHEMA_LATEST));
-}
-
-static void also_in_a_record_of_the_previous_release(void **state)
-{
-	check_job_with_failed_prerequisite(world_at_level(state, SCHEMA_END_REASONS - 1));
-}
-
-static void check_aborted_job_with_two_tasks(struct world *w)
-{
+	struct world *w = world_with_worker(state);
 	const struct id id = SUBMIT(ALICE, .nodes = 1, .tasks_per_node = 2)->id;
 
 	act_good(w, id, JOB_ACTION_ABORT, "");
@@ -91,22 +81,12 @@ static void check_aborted_job_with_two_tasks(struct world *w)
 	archiving_keeps(w, id, END_CAUSE_ABORTED);
 }
 
-static void aborted_job_with_two_tasks_stays_aborted(void **state)
-{
-	check_aborted_job_with_two_tasks(world_at_level(state, SCHEMA_LATEST));
-}
-
-static void also_while_the_level_is_held(void **state)
-{
-	check_aborted_job_with_two_tasks(world_at_level(state, SCHEMA_END_REASONS - 1));
-}
-
 static void any_reason_may_come_without_a_text(void **state)
 {
 	for (enum end_reason reason = END_REASON_NONE; reason <= END_REASON_COUNT; reason++) {
 		if (reason != END_REASON_NONE)
 			world_close(*state);
-		struct world *w = world_at_level(state, SCHEMA_LATEST);
+		struct world *w = world_with_worker(state);
 		const struct job_entry *job = SUBMIT(ALICE, .name = "terse");
 
 		add_worker(w, 1, 4, 4);
@@ -126,7 +106,7 @@ static void code_of_a_loss_is_no_loss_for_another_reason(void **state)
 
 static void steps_outlast_a_leave_that_is_refused(void **state)
 {
-	struct world *w = world_at_level(state, SCHEMA_LATEST);
+	struct world *w = world_with_worker(state);
 	const struct job_entry *job = find_job(w, three_steps(w, ON_LOST_RESTART));
 
 	report_exit(w, job, 0);
@@ -138,7 +118,7 @@ static void steps_outlast_a_leave_that_is_refused(void **state)
 
 static void reworded_timeout_is_a_timeout(void **state)
 {
-	struct world *w = world_at_level(state, SCHEMA_LATEST);
+	struct world *w = world_with_worker(state);
 	const struct job_entry *job = SUBMIT(ALICE, .name = "slow");
 
 	report_end(w, job, 143, END_REASON_TIMEOUT, "it took too long");
@@ -150,7 +130,7 @@ static void text_cannot_imitate_a_cause(void **state)
 {
 	static const char *const texts[] = {"timeout", "cancelled", "aborted",
 					    "prerequisite job 1"};
-	struct world *w = world_at_level(state, SCHEMA_LATEST);
+	struct world *w = world_with_worker(state);
 
 	for (size_t i = 0; i < sizeof(texts) / sizeof(*texts); i++) {
 		const struct job_entry *job = SUBMIT(ALICE, .name = "odd");
@@ -161,20 +141,10 @@ static void text_cannot_imitate_a_cause(void **state)
 	}
 }
 
-static void reason_is_not_stored_below_its_level(void **state)
-{
-	struct world *w = world_at_level(state, SCHEMA_END_REASONS - 1);
-	const struct job_entry *job = SUBMIT(ALICE, .name = "slow");
-
-	report_end(w, job, 143, END_REASON_TIMEOUT, "timeout");
-	archiving_keeps(w, job->id, END_CAUSE_TIMEOUT);
-	assert_false(stored(w, job->id).stores_reasons);
-}
-
 static void why_names_the_timeout_before_a_retry(void **state)
 {
 	const struct job_step step = {.retries = 1, .backoff_ms = 60000};
-	struct world *w = world_at_level(state, SCHEMA_LATEST);
+	struct world *w = world_with_worker(state);
 	const struct job_entry *job =
 		submitted(w, hand_in(w, (struct plan){.step = &step, .steps = 1}));
 
@@ -184,7 +154,7 @@ static void why_names_the_timeout_before_a_retry(void **state)
 
 static void why_gives_the_exit_code_or_the_signal(void **state)
 {
-	struct world *w = world_at_level(state, SCHEMA_LATEST);
+	struct world *w = world_with_worker(state);
 	const struct job_entry *exits = SUBMIT(ALICE, .name = "exits");
 	const struct job_entry *crashes = SUBMIT(ALICE, .name = "crashes");
 
@@ -200,15 +170,12 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		trace_test(job_cancelled_by_its_prerequisite_stays_cancelled),
-		trace_test(also_in_a_record_of_the_previous_release),
 		trace_test(aborted_job_with_two_tasks_stays_aborted),
-		trace_test(also_while_the_level_is_held),
 		trace_test(any_reason_may_come_without_a_text),
 		cmocka_unit_test(code_of_a_loss_is_no_loss_for_another_reason),
 		trace_test(steps_outlast_a_leave_that_is_refused),
 		trace_test(reworded_timeout_is_a_timeout),
 		trace_test(text_cannot_imitate_a_cause),
-		trace_test(reason_is_not_stored_below_its_level),
 		trace_test(why_names_the_timeout_before_a_retry),
 		trace_test(why_gives_the_exit_code_or_the_signal),
 	};

@@ -112,18 +112,6 @@ static void nothing_is_recorded_without_a_watcher(void **state)
 	assert_int_equal(director_stats(w->director[0]).failed, 1);
 }
 
-static void nothing_is_recorded_before_the_upgrade(void **state)
-{
-	struct world *w = *state = world_open(100);
-
-	w->level = SCHEMA_NOTIFICATIONS - 1;
-	world_lead(w, 0);
-	connect_worker(w, "w1");
-	assert_int_equal(request_events(w)->code, EXIT_NO_DIRECTOR);
-	run_job(w, 1);
-	assert_int_equal(count_rows(w, STATE_EVENT) + count_rows(w, STATE_EVENT_HEAD), 0);
-}
-
 static void new_watcher_starts_at_the_end(void **state)
 {
 	struct world *w = watched_world(state);
@@ -467,7 +455,6 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		trace_test(nothing_is_recorded_without_a_watcher),
-		trace_test(nothing_is_recorded_before_the_upgrade),
 		trace_test(new_watcher_starts_at_the_end),
 		trace_test(retried_job_fails_again),
 		trace_test(steps_and_their_retries_are_no_events),

@@ -54,22 +54,6 @@ static void runs(const struct world *w, int i, struct id job, uint32_t step, boo
 	assert_int_equal(holds(w, i, job, step, &a), expected);
 }
 
-/* --- refusals --- */
-
-static void blocks_wait_until_all_nodes_know_them(void **state)
-{
-	struct world *w = world_open(100);
-	struct heard_answer *a;
-
-	(void)state;
-	w->level = SCHEMA_STEPS;
-	world_lead(w, 0);
-	a = answer_of(w, hand_in(w, (struct plan){diamond, 5, ON_LOST_RESTART, 0, false}));
-	assert_int_equal(a->code, EXIT_NO_DIRECTOR);
-	assert_non_null(strstr(a->why, "upgrade them"));
-	world_close(w);
-}
-
 static void a_skip_says_which_of_several(void **state)
 {
 	struct world *w = upgraded();
@@ -465,7 +449,6 @@ static void a_person_restores_all_steps_of_a_job_at_one_time(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(blocks_wait_until_all_nodes_know_them),
 		cmocka_unit_test(a_skip_says_which_of_several),
 		cmocka_unit_test(a_block_runs_at_once_in_one_directory_and_the_next_waits_for_all),
 		cmocka_unit_test(with_one_slot_a_block_is_run_in_order),

@@ -192,27 +192,12 @@ static void lines_are_private_and_kept_while_needed(void **state)
 	assert_int_equal(put_lines(w, 1000, 1, "a\n"), EXIT_OK);
 	const struct id array = submitted_id(w, submit_spec(w, spec));
 
-	world_connect(w, 0); /* it lacks EXEC_CAP_LARGE_JOBS */
-	assert_int_equal(w->orders, 0);
 	world_lead(w, 0);
 	pass_minutes(w, 20);
 	assert_int_equal(count_rows(w, STATE_LINES), 2);
 	cancel(w, array);
 	pass_minutes(w, 3);
 	assert_int_equal(count_rows(w, STATE_LINES), 0);
-	world_close(w);
-}
-
-static void new_records_wait_for_the_schema(void **state)
-{
-	struct world *w = world_open(100);
-
-	(void)state;
-	w->level = SCHEMA_ACCESS;
-	world_lead(w, 0);
-	assert_int_equal(put_lines(w, 1000, 1, "a\n"), EXIT_NO_DIRECTOR);
-	assert_int_equal(answer_of(w, submit_spec(w, (struct job_spec){.kind = "control"}))->code,
-			 EXIT_NO_DIRECTOR);
 	world_close(w);
 }
 
@@ -271,7 +256,6 @@ int main(void)
 		cmocka_unit_test(large_elements_do_not_fill_the_state),
 		cmocka_unit_test(a_full_key_table_drops_old_keys_and_accepts_jobs),
 		cmocka_unit_test(lines_are_private_and_kept_while_needed),
-		cmocka_unit_test(new_records_wait_for_the_schema),
 		cmocka_unit_test(a_long_dependency_list_outlasts_the_history),
 	};
 

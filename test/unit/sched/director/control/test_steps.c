@@ -15,17 +15,6 @@ static void a_time_that_has_passed_is_refused(void **state)
 	world_close(w);
 }
 
-static void steps_wait_until_all_nodes_know_them(void **state)
-{
-	struct world *w = world_open(100);
-	struct heard_answer *a = answer_of(w, hand_in(w, (struct plan){.step = three, .steps = 3}));
-
-	(void)state;
-	assert_int_equal(a->code, EXIT_NO_DIRECTOR);
-	assert_non_null(strstr(a->why, "upgrade them"));
-	world_close(w);
-}
-
 static void an_act_that_the_state_does_not_allow_is_refused_with_the_reason(void **state)
 {
 	struct world *w = upgraded();
@@ -570,7 +559,6 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_time_that_has_passed_is_refused),
-		cmocka_unit_test(steps_wait_until_all_nodes_know_them),
 		cmocka_unit_test(an_act_that_the_state_does_not_allow_is_refused_with_the_reason),
 		cmocka_unit_test(steps_run_in_order_on_one_worker_in_one_directory),
 		cmocka_unit_test(a_failed_step_is_tried_again_later_and_then_it_was_all),

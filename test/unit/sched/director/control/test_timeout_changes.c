@@ -44,8 +44,6 @@ static void receive_timeout(struct world *w, struct fake *f, struct bytes body)
 	struct timeout_change *change = &keeper->unread[keeper->unread_count++];
 
 	assert_int_equal(timeout_change_decode(body, change), OK);
-	if (!(f->can_hold & EXEC_CAP_CONFIRM_TIMEOUT))
-		change->serial = 0;
 	if (!keeper->is_frozen)
 		read_changes(w, f);
 }
@@ -94,7 +92,6 @@ static struct world *world_with_job(void **state)
 	w->observe = NULL;
 	for (int task = 0; task < TASKS; task++) {
 		keepers[task] = (struct keeper_model){.timeout_ms = request.spec.timeout_ms};
-		w->worker[task].can_hold = EXEC_CAP_SET_TIMEOUT | EXEC_CAP_CONFIRM_TIMEOUT;
 		world_member(w, task, MEMBER_ALIVE);
 		world_connect(w, task);
 	}
@@ -189,44 +186,6 @@ static void shorter_timeout_that_is_lost_after_its_commit_arrives_later(void **s
 	world_fail_over(w);
 	connect_worker(w, "w2");
 	expect_everywhere(w, HOUR_MS);
-}
-
-static void make_older(struct world *w, uint32_t task)
-{
-	w->worker[task].can_hold = EXEC_CAP_SET_TIMEOUT;
-	world_connect(w, (int)task);
-}
-
-static void older_worker_gets_the_change_with_a_warning(void **state)
-{
-	struct world *w = world_with_job(state);
-	struct job_set_response response;
-
-	assert_int_equal(set_timeout(w, 6 * HOUR_MS)->len, 0);
-	make_older(w, 1);
-	for (uint64_t hours = 1; hours <= 9; hours += 8) {
-		const struct heard_answer *answer = set_timeout(w, hours * HOUR_MS);
-		const struct bytes body = {answer->body, answer->len};
-
-		expect_answer(answer, EXIT_OK, "");
-		expect_everywhere(w, hours * HOUR_MS);
-		assert_int_equal(job_set_response_decode(body, &response), OK);
-		assert_non_null(strstr(response.warning, "w1 has an older"));
-	}
-}
-
-static void other_workers_must_still_confirm(void **state)
-{
-	struct world *w = world_with_job(state);
-
-	make_older(w, 1);
-	keepers[0].is_frozen = true;
-	const struct heard_answer *answer = set_timeout(w, 9 * HOUR_MS);
-
-	advance(w, CONFIRM_US);
-	expect_answer(answer, EXIT_ERROR, "w0 has not confirmed");
-	thaw(w, 0);
-	expect_everywhere(w, 5 * HOUR_MS);
 }
 
 /* --- Random faults --- */
@@ -330,8 +289,6 @@ int main(void)
 		trace_test(extension_after_the_timeout_is_refused),
 		trace_test(worker_that_attaches_again_keeps_the_offer),
 		trace_test(shorter_timeout_that_is_lost_after_its_commit_arrives_later),
-		trace_test(older_worker_gets_the_change_with_a_warning),
-		trace_test(other_workers_must_still_confirm),
 		trace_test(rules_hold_under_random_faults),
 	};
 

@@ -90,10 +90,6 @@ static void a_service_is_refused_with_a_sentence(void **state)
 	struct world *w = world_open(100);
 
 	(void)state;
-	refused(service(w, RPC_SERVICE_PUT, 7, "greet", file), EXIT_NO_DIRECTOR,
-		"this request needs every node to run 0.1.0 or later; `witan members -o wide` "
-		"has their versions (a scheduler's max_state_level has the same effect)");
-	announce(w);
 	refused(service(w, RPC_SERVICE_PUT, 7, "greet", "[job]\nrnu = x\n"), EXIT_USAGE,
 		"greet:2: unknown key `rnu` under [job]: did you mean `run`?");
 	refused(service(w, RPC_SERVICE_PUT, 7, "greet", "[job]\nrun = x\nuser = root\n"),

@@ -18,20 +18,6 @@ static void tell_labels(struct world *w, int i, const char *labels)
 	world_pump(w);
 }
 
-static void announce(struct world *w, uint32_t level)
-{
-	struct notification t = {.kind = NOTIFY_LEADER,
-				 .leader = {.epoch = {1, w->term},
-					    .node_id = world_id((uint8_t)(0xd0 + w->leader)),
-					    .is_self = true,
-					    .serving = true,
-					    .store = world_id(0x55),
-					    .schema_version = level}};
-
-	world_tell(w, w->leader, &t);
-	world_pump(w);
-}
-
 /* Three workers, one slot each unless said otherwise: w0 and w1 with disk=ssd, w2 with disk=hdd. */
 static struct world *world_of(uint32_t slots)
 {
@@ -42,7 +28,6 @@ static struct world *world_of(uint32_t slots)
 		tell_labels(w, i, i < 2 ? "disk=ssd" : "disk=hdd");
 		world_connect(w, i);
 	}
-	announce(w, rpc_method_info(RPC_GROUP_SET)->level);
 	return w;
 }
 
@@ -105,18 +90,6 @@ static const char *one_by_one(struct world *w, struct asked a, uint32_t count)
 			end_job(w, who, job, 0);
 	}
 	return text;
-}
-
-static void no_group_is_set_before_everybody_can_read_one(void **state)
-{
-	struct world *w = world_open(100);
-
-	(void)state;
-	assert_int_equal(set_group(w, "g", POLICY_ROUND_ROBIN, "w0", 0)->code, EXIT_ERROR);
-	assert_int_equal(w->commits, 0);
-	announce(w, rpc_method_info(RPC_GROUP_SET)->level);
-	assert_int_equal(set_group(w, "g", POLICY_ROUND_ROBIN, "w0", 0)->code, EXIT_OK);
-	world_close(w);
 }
 
 static void what_is_not_said_of_a_group_stays_as_it_is(void **state)
@@ -376,7 +349,6 @@ static void partial_update_beyond_the_record_limit_is_refused(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(no_group_is_set_before_everybody_can_read_one),
 		cmocka_unit_test(what_is_not_said_of_a_group_stays_as_it_is),
 		cmocka_unit_test(a_job_of_a_group_that_there_is_not_is_refused),
 		cmocka_unit_test(turns_go_on_where_they_were_under_another_director),

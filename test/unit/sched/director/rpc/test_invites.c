@@ -14,7 +14,7 @@ static struct world *open_new_world(void)
 			   .is_self = true,
 			   .serving = true,
 			   .store = world_id(0x55),
-			   .schema_version = SCHEMA_SECURE}};
+			   .schema_version = SCHEMA_LATEST}};
 
 	world_tell(w, w->leader, &leader);
 	world_pump(w);

@@ -183,27 +183,6 @@ static void a_long_list_is_shortened(void **state)
 	assert_string_equal(shown(&job, "download", true) + 1023, "x…");
 }
 
-static void with_an_older_director_the_state_gives_the_actions(void **state)
-{
-	struct listing_builder listing;
-	struct buffer encoded;
-	struct table table;
-
-	(void)state;
-	listing_init(&listing, (const char *[]){"STATE", NULL}, FRAME_MAX);
-	listing_text(&listing, "failed");
-	listing_text(&listing, "no such state");
-	buffer_init(&encoded, FRAME_MAX);
-	assert_int_equal(listing_encode(&listing, &encoded), OK);
-	assert_int_equal(table_decode(buffer_bytes(&encoded), &table), OK);
-	assert_true(bytes_equal(column_read(&table, 0, &job_columns[JOB_COLUMN_ACTIONS]).text,
-				BYTES("\245retry\247archive")));
-	assert_int_equal(column_read(&table, 1, &job_columns[JOB_COLUMN_ACTIONS]).number, 0);
-	table_fini(&table);
-	buffer_fini(&encoded);
-	listing_fini(&listing);
-}
-
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -212,7 +191,6 @@ int main(void)
 		cmocka_unit_test(a_table_is_shown_as_rows),
 		cmocka_unit_test(others_see_nothing_private),
 		cmocka_unit_test(a_long_list_is_shortened),
-		cmocka_unit_test(with_an_older_director_the_state_gives_the_actions),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

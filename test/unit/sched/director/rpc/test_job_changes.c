@@ -146,7 +146,10 @@ static void timeout_is_refused_if_the_worker_would_miss_it(void **state)
 {
 	struct world *w = world_with_running_job(state, "w1", (struct wanted){0});
 
-	expect_timeout_refused(w, "older agent or keeper");
+	disconnect(w, "w1");
+	w->worker[0].lacks = EXEC_CAPS_ALWAYS;
+	connect_worker(w, "w1");
+	expect_timeout_refused(w, "outdated keeper");
 	disconnect(w, "w1");
 	expect_timeout_refused(w, "unreachable");
 }

@@ -41,7 +41,7 @@ static int create_jobs(void **state)
 	static struct fixture f;
 	struct world *w = f.w = world_open(100);
 
-	w->level = SCHEMA_WORKLOADS;
+	w->level = SCHEMA_LATEST;
 	w->worker[0].slots = 1;
 	world_fail_over(w);
 	world_connect(w, 0);
@@ -193,8 +193,8 @@ static const char *const released[] = {
 	"-, -, -, -, '2023-11-14T22:16:47Z', -, -",
 	"<id>, 'sweep', 'failed', -, 0, 125, '3m 24s', '3 of 4 failed', '2023-11-14T22:13:22Z',"
 	" 0, 1000, no, -, '0 wait, 0 run, 1 done, 3 failed', -, 'test' | 'sweep', ['echo' 'a "
-	"b'], 'failed', -, 1, 1, no, -, -, 0, 30, 10, 0, 4, 0, 0, 1, 3, -, "
-	"'2023-11-14T22:13:26Z', -",
+	"b'], 'failed', -, 1, 1, no, -, -, 0, 30, 10, 0, 4, 0, 0, 1, 3, "
+	"'2023-11-14T22:13:22Z', '2023-11-14T22:13:26Z', -",
 	"<id>, 'true', 'failed', <id>, 1, 3, '3m 25s', '', '2023-11-14T22:13:21Z', 0, 1000, no,"
 	" -, -, -, - | -, ['true'], 'failed', <id>, 1, 1, no, -, -, -, -, -, -, -, -, -, -, -, "
 	"'2023-11-14T22:13:22Z', '2023-11-14T22:13:22Z', -",
@@ -215,7 +215,8 @@ static const char *const released[] = {
 	"'failed', <id>, 1, 1, no, -, -, -, -, -, -, -, -, -, -, -, -, -, [], -, -, -, -, [], "
 	"-, [], -, -",
 	"<id>, 'sweep', 'failed', no, -, 0, 125, -, '3 of 4 failed', 'echo a b', 0, 'restart', "
-	"1000, '', '1m 30s', '2023-11-14T22:13:22Z', -, -, '2023-11-14T22:13:26Z', 0, 0, '', "
+	"1000, '', '1m 30s', '2023-11-14T22:13:22Z', -, '2023-11-14T22:13:22Z', "
+	"'2023-11-14T22:13:26Z', 0, 0, '', "
 	"'0-30:10: 0 wait, 0 run, 1 done, 3 failed', '0-10, 30', -, 'test', -, -, -, -, -, - | "
 	"'sweep', ['echo' 'a b'], 'failed', -, 1, 1, no, -, -, 0, 30, 10, 0, 4, 0, 0, 1, 3, -, "
 	"-, [], 90000, -, -, -, [0 10 30], '0-30:10', [], -, -",
@@ -261,49 +262,6 @@ static void released_clients_get_the_released_listings(void **state)
 
 /* --- Typed cells --- */
 
-static void assert_same_text(struct listing_cell a, struct listing_cell b)
-{
-	struct text_short storage[2];
-
-	assert_int_equal(a.kind, b.kind);
-	a = listing_cell_format(a, &storage[0]);
-	b = listing_cell_format(b, &storage[1]);
-	assert_true(bytes_equal(a.text, b.text));
-	assert_int_equal(a.number, b.number);
-}
-
-static void compare_forms(const struct fixture *f, uint8_t method, int job,
-			  const struct column_view *view)
-{
-	struct table text, typed;
-
-	assert_int_equal(table_decode(list(f, method, job, false), &text), OK);
-	assert_int_equal(table_decode(list(f, method, job, true), &typed), OK);
-	assert_int_equal(text.row_count, typed.row_count);
-	for (uint32_t id = 0; id < view->count; id++) {
-		const struct column *column = &view->columns[id];
-
-		if (!column_view_place(view, id))
-			continue;
-		assert_true(table_has_column(&typed, column->name));
-		for (uint32_t row = 0;
-		     row < text.row_count && table_has_column(&text, column->name); row++)
-			assert_same_text(column_read(&text, row, column),
-					 table_get(&typed, row, column->name));
-	}
-	table_fini(&text);
-	table_fini(&typed);
-}
-
-static void both_forms_read_as_the_same_values(void **state)
-{
-	compare_forms(*state, RPC_JOBS, 0, &job_list_view);
-	for (int job = 0; job < JOB_COUNT; job++) {
-		compare_forms(*state, RPC_JOB, job, &job_detail_view);
-		compare_forms(*state, RPC_JOB_STEPS, job, &step_list_view);
-	}
-}
-
 static struct listing_cell read_detail(const struct fixture *f, int job, enum job_column id)
 {
 	struct table table;
@@ -327,54 +285,11 @@ static void typed_cells_are_exact(void **state)
 		bytes_equal(read_detail(f, FAILED, JOB_COLUMN_END_CAUSE).text, BYTES("exit_code")));
 }
 
-/* What a listing with the single cell `text` in the column `sent` yields for the column `wanted`. */
-static void assert_recovered(enum job_column sent, const char *text, enum job_column wanted,
-			     const char *expected)
-{
-	struct listing_builder listing;
-	struct text_short storage;
-	struct buffer encoded;
-	struct table table;
-
-	listing_init(&listing, (const char *[]){job_columns[sent].name, NULL}, FRAME_MAX);
-	listing_text(&listing, text);
-	buffer_init(&encoded, FRAME_MAX);
-	assert_int_equal(listing_encode(&listing, &encoded), OK);
-	assert_int_equal(table_decode(buffer_bytes(&encoded), &table), OK);
-	const struct listing_cell cell = column_read(&table, 0, &job_columns[wanted]);
-
-	assert_int_equal(cell.kind == CELL_NIL, expected == NULL);
-	assert_true(!expected ||
-		    bytes_equal(listing_cell_format(cell, &storage).text, bytes_str(expected)));
-	table_fini(&table);
-	buffer_fini(&encoded);
-	listing_fini(&listing);
-}
-
-static void values_are_recovered_from_older_directors(void **state)
-{
-	(void)state;
-	assert_recovered(JOB_COLUMN_STATE_TEXT, "executing (unknown)", JOB_COLUMN_STATE,
-			 "executing");
-	assert_recovered(JOB_COLUMN_STATE_TEXT, "failed", JOB_COLUMN_STATE, "failed");
-	assert_recovered(JOB_COLUMN_ARRAY, "0-30:10: 2 wait: 3", JOB_COLUMN_ARRAY_INDEXES,
-			 "0-30:10");
-	assert_recovered(JOB_COLUMN_ARRAY, "1f2e.3", JOB_COLUMN_ARRAY_INDEXES, NULL);
-	assert_recovered(JOB_COLUMN_AGE, "3d 4h", JOB_COLUMN_AGE, "3d 4h");
-	assert_recovered(JOB_COLUMN_AGE, "120m", JOB_COLUMN_AGE, "2h 0m");
-	assert_recovered(JOB_COLUMN_AGE, "3", JOB_COLUMN_AGE, NULL);
-	assert_recovered(JOB_COLUMN_ENDED, "2026-12-24T17:00:00", JOB_COLUMN_ENDED, NULL);
-	assert_recovered(JOB_COLUMN_ENDED, "", JOB_COLUMN_ENDED, NULL);
-	assert_recovered(JOB_COLUMN_ID, "x", JOB_COLUMN_KIND, NULL);
-}
-
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(released_clients_get_the_released_listings),
-		cmocka_unit_test(both_forms_read_as_the_same_values),
 		cmocka_unit_test(typed_cells_are_exact),
-		cmocka_unit_test(values_are_recovered_from_older_directors),
 	};
 
 	return cmocka_run_group_tests(tests, create_jobs, close_world);

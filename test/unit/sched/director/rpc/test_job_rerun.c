@@ -86,27 +86,12 @@ static void jobs_without_an_upload_of_their_own_are_refused(void **state)
 	expect_refusal(w, ALICE, run->id, "its service");
 }
 
-static void rerun_is_refused_until_every_node_is_upgraded(void **state)
-{
-	struct world *w = *state = world_open(100);
-
-	w->level = rpc_method_info(RPC_JOB_RERUN)->level - 1;
-	w->worker[0].can_hold = EXEC_CAP_FILES;
-	world_lead(w, 1);
-	add_worker(w, 0, 2, 2);
-	const struct job_entry *job = SUBMIT(ALICE, UPLOAD);
-
-	report_exit(w, job, 1);
-	expect_refusal(w, ALICE, job->id, "0.5.0");
-}
-
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		trace_test(only_failed_elements_run_with_the_new_upload),
 		trace_test(only_the_owner_of_a_failed_job_replaces_its_upload),
 		trace_test(jobs_without_an_upload_of_their_own_are_refused),
-		trace_test(rerun_is_refused_until_every_node_is_upgraded),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
