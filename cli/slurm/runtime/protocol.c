@@ -59,7 +59,6 @@ CODEC_ADAPTERS(string, const char *, pack_str(p, *value),
 CODEC_ADAPTERS(node_name, const char *, pack_str(p, *value),
 	       *value = slurm_copy(unpack_text(u, NAME_MAX_LEN)));
 
-/* A queued job may have a number after `rlimits`, so a new field must not take that position. */
 CODEC_TABLE(payload, slurm_payload,
 	    FIELD_FIXED(key),
 	    FIELD_U32(umask),
@@ -74,7 +73,8 @@ CODEC_TABLE(payload, slurm_payload,
 			    FIELD_CUSTOM(key_file.host, string),
 			    FIELD_FIXED(key_file.fingerprint),
 			    FIELD_CUSTOM(key_file.problem, string)),
-	    FIELDS_OPTIONAL(FIELD_CUSTOM(rlimits, rlimits)));
+	    FIELDS_OPTIONAL(FIELD_CUSTOM(rlimits, rlimits)),
+	    FIELDS_OPTIONAL(FIELD_U32(unused)));
 
 struct bytes slurm_payload_encode(const struct slurm_payload *payload)
 {

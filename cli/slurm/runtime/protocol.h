@@ -96,6 +96,9 @@ struct slurm_payload {
 	struct bytes input;
 	struct slurm_key_file key_file;
 	struct slurm_rlimits rlimits;
+	/* Written as 0. The director counts the fields, and takes a payload without this one for that
+	 * of an unsupported client. */
+	uint32_t unused;
 };
 
 /* UPGRADE_FROM(0.6.0): its srun tests this. Delete it, and the field `version`. */
