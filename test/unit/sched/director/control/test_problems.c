@@ -64,7 +64,12 @@ static void expect_detail(struct world *w, const char *part)
 static void held_level_names_the_worker_that_holds_it(void **state)
 {
 	struct world *w = *state = world_open(100);
+	struct director_config config = w->director[w->leader]->config;
 
+	config.schema_version = w->worker[0].schema_version = SCHEMA_LATEST + 1;
+	director_close(w->director[w->leader]);
+	w->director[w->leader] = director_open(&config, w->kv);
+	world_lead(w, w->leader);
 	connect_worker(w, "w1");
 	set_gossip(w, "w1", MEMBER_ALIVE, WITAN_VERSION);
 	expect_detail(w, "max_state_level");
