@@ -139,51 +139,6 @@ void story_witness_alone(struct world *w)
 	expect(w, kv_count(store_map(&w->node[server].store->base)) > 0);
 }
 
-/* What is acknowledged is said as the first version said it. */
-static bool speak_as_before(struct world *w, uint32_t from, uint32_t to,
-			    const struct raft_message *m)
-{
-	struct raft_message old = *m;
-	struct buffer body;
-	enum err err;
-
-	if (m->kind != RAFT_APPEND_ENTRIES_RESPONSE || m->append_response.last_index == UINT64_MAX)
-		return false;
-	old.append_response.last_index = UINT64_MAX;
-	buffer_init(&body, FRAME_MAX);
-	err = raft_message_encode(&old, &body);
-	must(err == OK);
-	world_resend(w, from, to, buffer_bytes(&body));
-	buffer_fini(&body);
-	return true;
-}
-
-/* The others are of the first version, which reads half of a joint set: the votes change one by one. */
-void story_first_version(struct world *w)
-{
-	uint32_t gone = 0;
-
-	w->base.replace_after_ms = 2000;
-	w->base.change_interval_ms = 500;
-	w->drop = speak_as_before;
-	w->node[0].founder = true;
-	for (uint32_t i = 0; i < w->count; i++)
-		world_up(w, i);
-	for (int i = 0; i < 15000; i++) {
-		const struct voters *v = &w->node[0].store->raft.voters;
-
-		world_run(w, MS);
-		expect(w, world_server(w) == 0 && !voters_is_joint(v));
-		if (i != 5000)
-			continue;
-		expect(w, voters_voting_count(v) == 3);
-		gone = outsider(w) == 1 ? 2 : 1;
-		world_kill(w, gone);
-	}
-	expect(w, !seated(w, 0, gone));
-	expect(w, voters_voting_count(&w->node[0].store->raft.voters) == 3);
-}
-
 /* Who votes gets no entries, only heartbeats. */
 static bool drop_entries_to_voters(struct world *w, uint32_t from, uint32_t to,
 				   const struct raft_message *m)

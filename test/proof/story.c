@@ -28,7 +28,6 @@ const struct story stories[] = {
 	{"removed-server", story_removed_server, 4, 4},
 	{"double-change", story_double_change, 5, 5},
 	{"half-a-swap", story_half_a_swap, 4, 4},
-	{"first-version", story_first_version, 4, 4},
 	{"unknown-member", story_unknown_member, 4, 4},
 	{"witness-alone", story_witness_alone, 4, 2},
 	{"second-proposal", story_second_proposal, 3, 3},

@@ -51,7 +51,6 @@ void story_leader_leaves(struct world *w);
 void story_removed_server(struct world *w);
 void story_double_change(struct world *w);
 void story_half_a_swap(struct world *w);
-void story_first_version(struct world *w);
 void story_unknown_member(struct world *w);
 void story_witness_alone(struct world *w);
 void story_second_proposal(struct world *w);

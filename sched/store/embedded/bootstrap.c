@@ -195,8 +195,7 @@ static bool may_accept(const struct embedded_store *s, const struct peer *from,
 		named |= id_equal(msg->propose.nodes[i], s->cfg.self);
 	return named && embedded_is_scheduler(s) && embedded_is_empty(s) &&
 	       !id_is_none(msg->store) && id_equal(msg->propose.nodes[0], from->id) &&
-	       msg->propose.count == bootstrap_size(s) &&
-	       (msg->propose.nonce == s->raft.nonce || msg->propose.nonce == UINT64_MAX);
+	       msg->propose.count == bootstrap_size(s) && msg->propose.nonce == s->raft.nonce;
 }
 
 static void handle_propose(struct embedded_store *s, const struct peer *from,

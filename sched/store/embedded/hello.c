@@ -29,9 +29,6 @@ static struct raft_message make_hello(const struct embedded_store *s, enum raft_
 	msg.hello.expected_machines = embedded_expected_machines(s);
 	msg.hello.is_agent = embedded_has_automatic_role(s);
 	msg.hello.declines = s->cfg.declines_roles;
-	/* A leader before 0.6.0 chooses another witness only if this one seems too old. */
-	if (hello_declines_replica(s))
-		msg.hello.supported_schema = SCHEMA_INITIAL;
 	return msg;
 }
 

@@ -4,9 +4,7 @@
 #include <stdlib.h>
 
 #include "core/base/must.h"
-#include "sched/state/schema_version.h"
 #include "sched/store/backend.h"
-#include "sched/store/raft/raft_message.h"
 
 struct no_replica {
 	struct store store;
@@ -19,32 +17,13 @@ static void close_store(struct store *store)
 	free(store);
 }
 
-/* A leader before 0.3 takes this node for a worker, and would wait for it as its witness for ever.
- * It chooses another node when this one is too old for the schema. */
-static void decline_invitation(const struct event *event, struct outbox *outbox)
-{
-	const struct raft_message response = {.kind = RAFT_HELLO_RESPONSE,
-					      .hello = {.replica = REPLICA_EMPTY,
-							.supported_schema = SCHEMA_INITIAL,
-							.current_schema = SCHEMA_INITIAL}};
-	struct raft_message request;
-
-	if (raft_message_decode(event->frame.body, &request) != OK || request.kind != RAFT_HELLO)
-		return;
-	outbox_frame(outbox, &event->frame.peer, PURPOSE_STORE, FRAME_STORE, 0,
-		     OUTBOX_ENCODE(outbox, raft_message_encode, &response));
-}
-
 static void step(struct store *store, const struct event *event, struct outbox *outbox)
 {
 	const struct notification released = {.kind = NOTIFY_VOTE_RELEASED,
 					      .vote_release.result = VOTE_RELEASE_NOT_NEEDED};
 
 	(void)store;
-	if (event->kind == EVENT_FRAME && event->frame.type == FRAME_STORE)
-		decline_invitation(event, outbox);
-	else if (event->kind == EVENT_NOTIFICATION &&
-		 event->notification.kind == NOTIFY_RELEASE_VOTE)
+	if (event->kind == EVENT_NOTIFICATION && event->notification.kind == NOTIFY_RELEASE_VOTE)
 		outbox_notify(outbox, &released);
 }
 

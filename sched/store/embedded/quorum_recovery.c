@@ -263,7 +263,7 @@ static bool names_mismatch_lost_voters(const struct embedded_store *s, struct re
 
 static bool cannot_confirm_loss(const struct embedded_store *s, struct reply_text *text)
 {
-	/* Earlier releases always claim a leader while they have no log. */
+	/* A node without a log cannot vouch for a leader. */
 	for (uint32_t i = 0; i < s->recovery.response_count; i++)
 		if (s->recovery.responses[i].has_leader &&
 		    s->recovery.responses[i].last_index > 0) {

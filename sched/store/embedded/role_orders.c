@@ -157,7 +157,7 @@ static void order_role(const struct round *round, enum raft_role_offer role, rat
 	hello_send_order(s, known, role, outbox);
 }
 
-/* Only a hello tells an agent from a service, or from an older version. */
+/* Only a hello tells an agent from a service. */
 static void poll_workers(const struct round *round, struct outbox *outbox)
 {
 	for (uint32_t i = 0; i < round->count; i++) {

@@ -52,7 +52,6 @@ struct raft_progress {
 	uint64_t last_contact_us;
 	uint64_t inflight[APPEND_WINDOW_MAX]; /* last index of each unacknowledged message */
 	uint32_t inflight_count;
-	bool supports_joint; /* a response in this term showed that it reads joint configurations */
 	bool needs_snapshot; /* the entries it needs are compacted */
 	bool wants_snapshot; /* a witness asks for one to compact its log */
 	bool vote_answered;
@@ -209,8 +208,7 @@ uint64_t raft_append(struct raft *r, enum raft_entry_kind kind, struct bytes bod
 /* True on an established leader with no membership change or leadership transfer in progress. */
 bool raft_can_change_membership(const struct raft *r);
 /* Change the configuration to `to`; requires raft_can_change_membership. A difference of one vote
- * takes one entry. More go through joint consensus, which completes automatically. If a voter of
- * `to` does not support that, only one vote is changed towards `to`. Returns false if the joint
+ * takes one entry. More go through joint consensus, which completes automatically. Returns false if the joint
  * configuration would have too many members. */
 MUST_USE bool raft_change_membership(struct raft *r, const struct voters *to);
 /* Begin a change without a quorum. This node must have been the established leader of the current

@@ -8,8 +8,6 @@
 #include "sched/store/raft/voters.h"
 
 enum { HEADER_FIELDS = 8, RECORD_MAX = 8192 };
-/* The lengths of two messages in the first protocol version. */
-enum { APPEND_RESPONSE_FIELDS_V1 = HEADER_FIELDS + 4, PROPOSE_FIELDS_V1 = HEADER_FIELDS + 1 };
 
 bool raft_message_has_timing(enum raft_message_kind kind)
 {
@@ -300,7 +298,7 @@ enum err raft_message_decode(struct bytes body, struct raft_message *out)
 	struct raft_message msg;
 	struct unpack u;
 
-	const uint32_t fields = unpack_begin(&u, body, HEADER_FIELDS);
+	unpack_begin(&u, body, HEADER_FIELDS);
 	const struct codec_field *table = table_of((enum raft_message_kind)unpack_u8(&u));
 	if (table == NULL)
 		return ERR_MALFORMED;
@@ -310,10 +308,6 @@ enum err raft_message_decode(struct bytes body, struct raft_message *out)
 	codec_unpack(&u, table, &msg);
 	if (unpack_err(&u) != OK)
 		return unpack_err(&u);
-	if (msg.kind == RAFT_APPEND_ENTRIES_RESPONSE && fields == APPEND_RESPONSE_FIELDS_V1)
-		msg.append_response.last_index = UINT64_MAX;
-	if (msg.kind == RAFT_BOOTSTRAP_PROPOSE && fields == PROPOSE_FIELDS_V1)
-		msg.propose.nonce = UINT64_MAX;
 	*out = msg;
 	return OK;
 }

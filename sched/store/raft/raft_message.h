@@ -62,8 +62,7 @@ enum raft_role_offer {
 	OFFER_WORKER,
 };
 
-/* Trailing fields of PreVote, RequestVote, AppendEntries and their responses; see timing.h. All are
- * zero if an older sender omits them. */
+/* Trailing fields of PreVote, RequestVote, AppendEntries and their responses; see timing.h. */
 struct raft_message_timing {
 	bool present;
 	/* A request has the sender's monotonic clock. A response echoes that of the latest request
@@ -115,8 +114,7 @@ struct raft_message {
 			uint64_t match_index;
 			uint64_t round;
 			bool wants_snapshot; /* a witness needs to compact its log */
-			/* End of the follower's log; UINT64_MAX if an older sender omits it. */
-			uint64_t last_index;
+			uint64_t last_index; /* end of the follower's log */
 		} append_response;
 		struct {
 			uint64_t index;
@@ -152,8 +150,7 @@ struct raft_message {
 			uint32_t count;
 			struct id nodes[PROPOSAL_NODES_MAX];
 			/* The boot nonce under which the recipient reported being empty. It accepts
-			 * under no other. 0 only asks whether it has accepted; UINT64_MAX means
-			 * that an older sender omitted the field. */
+			 * under no other. 0 only asks whether it has accepted. */
 			uint64_t nonce;
 		} propose;
 		struct {

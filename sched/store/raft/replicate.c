@@ -159,45 +159,6 @@ void raft_append_voters_after_step_down(struct raft *r, const struct voters *joi
 	append_voters(r, joint);
 }
 
-/* The first protocol version reads only the new half of a joint configuration. That is harmless on
- * a node without a vote in that half, which never counts votes. All others must read both
- * halves. */
-static bool all_support_joint(const struct raft *r, const struct voters *to)
-{
-	for (uint32_t i = 0; i < to->count; i++) {
-		const struct raft_progress *follower =
-			raft_find_progress_const(r, to->members[i].voter);
-
-		if (to->members[i].votes && follower != NULL && !follower->supports_joint)
-			return false;
-	}
-	return true;
-}
-
-/* Change one vote towards `to`. Promotions come first, then demotions of unresponsive voters, so
- * that the responsive voters remain a quorum. */
-static struct voters single_change_towards(const struct raft *r, const struct voters *to)
-{
-	struct voters next = r->voters;
-	uint32_t demote = VOTERS_NONE;
-
-	for (uint32_t i = 0; i < next.count; i++) {
-		struct raft_member *member = &next.members[i];
-		bool wanted = voters_has_vote(to, member->voter);
-
-		if (wanted && !member->votes) {
-			member->votes = true;
-			return next;
-		}
-		if (!wanted && member->votes &&
-		    (demote == VOTERS_NONE || !raft_is_responsive(r, member->voter)))
-			demote = i;
-	}
-	if (demote != VOTERS_NONE)
-		next.members[demote].votes = false;
-	return next;
-}
-
 bool raft_change_membership(struct raft *r, const struct voters *to)
 {
 	struct voters intermediate;
@@ -206,11 +167,6 @@ bool raft_change_membership(struct raft *r, const struct voters *to)
 	must(voters_voting_count(to) > 0);
 	if (voters_is_single_change(&r->voters, to)) {
 		replicate_append_voters(r, to);
-		return true;
-	}
-	if (!all_support_joint(r, to)) {
-		intermediate = single_change_towards(r, to);
-		replicate_append_voters(r, &intermediate);
 		return true;
 	}
 	if (!voters_enter_joint(&r->voters, to, &intermediate))
@@ -443,7 +399,6 @@ void replicate_handle_append_response(struct raft *r, const struct raft_message 
 	    msg->append_response.round <= r->fence_round)
 		follower->acked_round = msg->append_response.round;
 	follower->wants_snapshot = msg->append_response.wants_snapshot;
-	follower->supports_joint = msg->append_response.last_index != UINT64_MAX;
 	if (!msg->append_response.success) {
 		/* Never back up beyond match_index. While probing, a hint at or after the probe is
 		 * stale, since a rejection of the current probe would be lower. */

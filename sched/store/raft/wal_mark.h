@@ -5,8 +5,7 @@
  *      last index 8 | wall time 8 | only member 4 | crc32c 4
  *
  * The mark is overwritten after each sync of the WAL, and is never synced itself. A power failure
- * can therefore leave it old, invalid or missing, but never ahead of the log. Earlier releases
- * ignore it, and only move the log further past it. */
+ * can therefore leave it old, invalid or missing, but never ahead of the log. */
 #pragma once
 
 #include <stdbool.h>
