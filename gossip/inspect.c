@@ -228,8 +228,7 @@ static struct listing_cell member_cell(struct buffer *scratch, const void *data,
 		return cell_text(scratch, state_name(removed ? MEMBER_LEFT : member->state));
 	case MEMBER_MAY_RESTART: /* see swim_prepare_leave() */
 		return cell_bool(member->state == MEMBER_LEFT && !removed &&
-				 member->incarnation % 2 == 1 &&
-				 node_version_extends_leases(info->version));
+				 member->incarnation % 2 == 1);
 	case MEMBER_STATE_AGE_S:
 		return cell_number(row->state_age_s);
 	case MEMBER_STATE_AGE:

@@ -9,7 +9,7 @@
  *    PING_REQ         3  [seq, target, timeout_ms]
  *    NACK             4  [seq, target]: the helper has no ack yet
  *    UPDATE           5  [id, boot, incarnation, state, info_digest], then
- *                          suspect: accuser, accuser_count, port_closed (older nodes: accuser)
+ *                          suspect: accuser, accuser_count, port_closed
  *                          dead:    accuser, suspected_ms, accuser_count
  *    NODE_INFO        6  [encoded node info]: follows the update that has its digest
  *    INFO_REQUEST     7  [ids]: requests their updates and node info
@@ -17,7 +17,7 @@
  *    DIGEST           9  [sum, version, size, wants_reply]
  *    SUMMARY         10  [bits, part, [update…]]
  *    SUMMARY_REQUEST 11  [bits, part]
- *    (long NODE_INFO) 12  over 900 bytes, at which an older node would reject the whole body
+ *    (long NODE_INFO) 12  the same, if it is over 900 bytes
  *    DIRECTOR        13  [id, generation, term, age_ms]: only to member-only nodes
  *    OVERLOAD        14  [remaining_ms, lateness_ms]: the sender is short of CPU time
  *    USER_EVENT      16  see core/proto/user_event.h

@@ -108,8 +108,8 @@ enum view swim_frame_view(struct bytes body);
  * seconds. */
 void swim_leave(struct swim *s, uint64_t now_us, struct outbox *outbox);
 bool swim_has_left(const struct swim *s);
-/* Call before swim_leave(). Since 0.4, a leave with an odd incarnation says that the agent may only
- * be restarting. Unlike a new field, that bit is signed, and older nodes relay it. */
+/* Call before swim_leave(). A leave with an odd incarnation says that the agent may only
+ * be restarting. */
 void swim_prepare_leave(struct swim *s, bool may_restart);
 /* Give a member its floor early. Its tombstone, now or later, then counts as removed and is not
  * listed. A member that is alive refutes that as it does a death. */

@@ -17,8 +17,7 @@
  *
  * A responder serves few initiators at once that lack most of its view (admission.h). It refers the
  * others: they get REFERRED_MEMBERS members and, as the only summary, the smallest possible last
- * part. That ends the exchange in every release. The initiator then syncs with one of its new peers,
- * at once or, before 0.5.0, when their digests differ. */
+ * part. That ends the exchange, and the initiator at once syncs with one of its new peers. */
 #include <assert.h>
 
 #include "core/base/minmax.h"

@@ -219,7 +219,7 @@ static void mark_dead(struct swim *s, uint32_t slot, uint64_t incarnation, uint3
 	member->suspected_ms = suspected_ms;
 	member->accuser_count = accuser_count;
 	broadcast_queue_remove(&s->broadcasts, slot);
-	/* So many suspects may be behind a partition, where older releases would believe this. */
+	/* So many suspects may be behind a partition, so their deaths are not announced. */
 	if (s->members.suspect_count < LARGE_VIEW_MIN || !has_feature(s, SWIM_SWEEP))
 		swim_broadcast(s, slot, BROADCAST_DOWN);
 	/* With no peers left, drop the broadcasts. They would seem fresh after a reconnect. */

@@ -10,7 +10,7 @@
 #include "core/base/must.h"
 #include "gossip/internal.h"
 
-/* Flags in a frame's view byte. Older releases ignore such a frame, as one of an unknown view. */
+/* Flags in a frame's view byte. */
 #define FLAG_DATAGRAM       0x80u
 #define FLAG_SENDER_BLOCKED 0x40u
 

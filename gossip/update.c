@@ -188,8 +188,7 @@ static bool needs_new_info(const struct member *member, const struct member_upda
 }
 
 /* The sender reports a member alive that is dead here. After a partition the sender may be right,
- * so reply with a suspicion that the member can refute. Releases before 0.4.0 would accept a `dead`
- * update at once. */
+ * so reply with a suspicion that the member can refute. */
 static void reply_as_suspect(struct swim *s, const struct member *member)
 {
 	struct member_update update = {.id = member->info->id,

@@ -2,8 +2,8 @@
  *
  *     ADVERTISED ADDRESS [chosen] [selected]
  *
- * "chosen" is the opposite of is_inherited: releases up to 0.4.0 wrote only the addresses, and the
- * first release wrote no file. */
+ * "chosen" is the opposite of is_inherited: an older record has only the addresses, and the
+ * oldest data directories have none. */
 #pragma once
 
 #include "core/base/addr.h"

@@ -118,9 +118,3 @@ MUST_USE int client_call(struct client *c, enum rpc_method method, struct id nod
 /* Like client_call() with the default timeout, but prints the error. */
 MUST_USE int client_call_or_fail(struct client *c, enum rpc_method method, struct bytes arguments,
 				 struct bytes *body);
-
-/* Whether the call that has just returned `code` was refused by a node that does not know it. */
-static inline bool client_is_unsupported(const struct client *c, int code)
-{
-	return code == EXIT_USAGE && c->error_kind == RPC_ERROR_UNSUPPORTED;
-}

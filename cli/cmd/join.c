@@ -23,7 +23,7 @@
 #include "cli/setup/invite_text.h"
 #include "cli/setup/key_files.h"
 #include "cli/setup/launcher_trust.h"
-#include "cli/setup/member_check.h"
+#include "cli/setup/upgrade_check.h"
 #include "core/base/bytes_ops.h"
 #include "core/base/limits.h"
 #include "core/base/must.h"
@@ -50,7 +50,6 @@ struct join {
 	bool contact_is_scheduler; /* it also gossips on the schedulers' port */
 	struct addr own_addr;      /* the node's private address, or none */
 	struct addr source;        /* that address as the contact sees it, or none */
-	struct buffer members;     /* the contact's list; see fetch_members() */
 	uint64_t schedulers;
 	uint32_t failover_schedulers; /* how many a failover needs */
 	const char *role;
@@ -143,17 +142,6 @@ static uint8_t chosen_role(const struct join *join)
 	return join->invite.roles == INVITE_ANY_ROLE ? 0 : join->invite.roles;
 }
 
-/* Only a node that must get no jobs needs the list, for the schedulers' versions. */
-static bool fetch_members(struct join *join, struct remote *remote)
-{
-	if ((chosen_role(join) != ROLE_MEMBER && !join->config->join_drained) ||
-	    member_check_fetch(remote, &join->members) == EXIT_OK)
-		return true;
-	contact_set_error(&join->search, "cannot list the members of %s: %s",
-			  addr_text(remote->addr).s, remote->error);
-	return false;
-}
-
 /* Shared-key mode: any member will do. Gets its RPC port and role, and the number of schedulers.
  * If it stops meanwhile, the search goes on. */
 static bool accept_member(void *context, struct addr addr)
@@ -175,10 +163,8 @@ static bool accept_member(void *context, struct addr addr)
 	if (code != EXIT_OK)
 		contact_set_error(&join->search, "cannot get the status of %s: %s",
 				  addr_text(addr).s, remote.error);
-	const bool has_answered = code == EXIT_OK && fetch_members(join, &remote);
-
 	remote_close(&remote);
-	if (!has_answered)
+	if (code != EXIT_OK)
 		return false;
 	(void)row_text(status, 0, status_columns[STATUS_ROLE].name, role, sizeof(role));
 	join->contact_is_scheduler = !strcmp(role, ROLE_TEXT_SCHEDULER);
@@ -391,39 +377,14 @@ static bool load_current_credentials(const struct join *join, struct credentials
 	return true;
 }
 
-/* The search could not ask for the list, which takes the key that enrolment brings. The scheduler
- * that gives it becomes the contact. */
-static bool fetch_members_after_enrolment(struct join *join)
+static int check_releases(const struct join *join)
 {
-	struct addr addr;
+	char reason[UPGRADE_REASON_MAX];
+	const struct upgrade_query query = {.keyring = &join->invite.ring, .from = join->own_addr};
 
-	join->search.error[0] = '\0';
-	for (uint32_t i = 0; enrol_scheduler_at(&join->enrol, i, &addr); i++) {
-		struct remote remote;
-
-		if (remote_open(&remote, &join->invite.ring, (struct addr){0}, addr,
-				CONNECT_TIMEOUT_MS) != CONNECT_OK) {
-			contact_set_error(&join->search,
-					  "cannot connect to %s for the list of members",
-					  addr_text(addr).s);
-			continue;
-		}
-		const bool has_answered = fetch_members(join, &remote);
-
-		remote_close(&remote);
-		if (has_answered) {
-			join->contact = addr;
-			return true;
-		}
-	}
-	return false;
-}
-
-static int check_schedulers(struct join *join)
-{
-	if (join->invite.is_secure && !fetch_members_after_enrolment(join))
-		return fail(EXIT_UNAVAILABLE, "%s", join->search.error);
-	return member_check_list(join->config, buffer_bytes(&join->members));
+	if (upgrade_check_peer(&query, join->contact, reason) == UPGRADE_REFUSED)
+		return fail(EXIT_CONFIG, "cannot join: %s", reason);
+	return EXIT_OK;
 }
 
 static int install_keys(struct join *join, bool start, bool *enrolled)
@@ -438,8 +399,8 @@ static int install_keys(struct join *join, bool start, bool *enrolled)
 		code = request_credentials(join, &credentials);
 	if (join->invite.is_secure)
 		join->invite.ring = credentials.keyring;
-	if (code == EXIT_OK && (join->config->role == ROLE_MEMBER || join->config->join_drained))
-		code = check_schedulers(join);
+	if (code == EXIT_OK)
+		code = check_releases(join);
 	if (code == EXIT_OK && start && !strcmp(join->role, "scheduler"))
 		code = database_setup_prepare(join->config, &join->invite.ring,
 					      DATABASE_SETUP_JOIN);
@@ -522,7 +483,7 @@ static void explain_worker_role(const struct join *join)
 static int run_join(struct command_context *ctx)
 {
 	const bool start = !option_is_set(ctx->line, "--no-start");
-	struct join join = {.config = ctx->config, .members = BUFFER_INIT(FRAME_MAX)};
+	struct join join = {.config = ctx->config};
 	int code = read_invite(writable_argument(ctx), &join.invite);
 
 	if (code == EXIT_OK)
@@ -539,7 +500,6 @@ static int run_join(struct command_context *ctx)
 		code = verify_join(&join);
 	if (code == EXIT_OK && !strcmp(join.role, "worker"))
 		explain_worker_role(&join);
-	buffer_fini(&join.members);
 	sodium_memzero(&join.invite, sizeof(join.invite));
 	return code;
 }

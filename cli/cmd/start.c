@@ -27,6 +27,7 @@
 #include "cli/setup/network_search.h"
 #include "cli/setup/node_starter.h"
 #include "cli/setup/unattended.h"
+#include "cli/setup/upgrade_check.h"
 #include "core/base/must.h"
 #include "core/os/clock.h"
 #include "core/os/gpu_detect.h"
@@ -392,6 +393,24 @@ static int run_as_agent(struct agent *agent, struct loop_options *options)
 	return agent->interrupted_jobs > 0 ? finish_in_background(agent, options, code) : code;
 }
 
+static int check_upgrade(struct agent *agent, const struct loop_options *options)
+{
+	const struct upgrade_query query = {.keyring = options->keyring,
+					    .self = options->identity->id,
+					    .from = agent->address.current.addr};
+	char reason[UPGRADE_REASON_MAX], text[UPGRADE_REASON_MAX + 200];
+
+	if (upgrade_check_start(&query, options->root, reason))
+		return EXIT_OK;
+	snprintf(text, sizeof(text),
+		 "not starting: %s. Nothing was changed here: start the earlier release again "
+		 "soon, so that "
+		 "this node's jobs keep their lease",
+		 reason);
+	write_log(agent, LOG_LEVEL_ERROR, clock_wall_us(), "", text);
+	return EXIT_CONFIG;
+}
+
 static int enrol_and_run(struct agent *agent, struct loop_options *options, bool must_enrol)
 {
 	int code = EXIT_OK;
@@ -403,6 +422,8 @@ static int enrol_and_run(struct agent *agent, struct loop_options *options, bool
 	if (must_enrol && code == EXIT_OK)
 		code = key_files_load_credentials_or_report(agent->config, options->root,
 							    options->credentials);
+	if (code == EXIT_OK)
+		code = check_upgrade(agent, options);
 	if (code == EXIT_OK)
 		code = check_certificate(options);
 	if (code != EXIT_OK)

@@ -69,10 +69,7 @@ static int download(struct download *d)
 			continue;
 		}
 		if (code != EXIT_OK)
-			return fail(code, "cannot take a backup: %s%s", d->client->error,
-				    client_is_unsupported(d->client, code)
-					    ? "; upgrade this node and the director"
-					    : "");
+			return fail(code, "cannot take a backup: %s", d->client->error);
 		if (backup_response_decode(body, &chunk) != OK ||
 		    chunk.data.len + chunk.files.len == 0 ||
 		    buffer_append(&d->file_list, chunk.files) != OK)
@@ -84,7 +81,7 @@ static int download(struct download *d)
 	}
 	d->needs_files = chunk.needs_files;
 	if (d->next.with_files && chunk.file_key.len != BACKUP_KEY_LEN)
-		return fail(EXIT_USAGE, "cannot take a backup with files; upgrade the director");
+		return fail_bad_response();
 	const int code = d->next.with_files
 				 ? backup_files_append(d->client, buffer_bytes(&d->file_list),
 						       chunk.file_key.data, d->file, d->path)

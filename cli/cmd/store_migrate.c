@@ -146,8 +146,7 @@ static void adjust_state(struct migration *m)
 	AUTO_BUFFER encoded = BUFFER_INIT(FRAME_MAX);
 	struct bytes oldest, stamp;
 	const struct state_key key =
-		audit_key(audit_place(&record, clock_wall_us(), audit_last_position(m->map, 0),
-				      schema_version_read(m->map)));
+		audit_key(audit_place(&record, clock_wall_us(), audit_last_position(m->map, 0)));
 
 	kv_delete(m->map, state_key_bytes(&held));
 	if (audit_find_evictable(m->map, &oldest) &&

@@ -42,8 +42,7 @@
 #define PACK_DEPTH_MAX 8u
 /* The error message of a response: a few lines. Longer ones are truncated. */
 #define RPC_ERROR_MAX 1024u
-/* Columns of a listing. Bounds the per-column state of a reader. Clients that predate typed
- * cells accept only 64. */
+/* Columns of a listing. Bounds the per-column state of a reader. */
 #define LISTING_COLUMNS_MAX 128u
 
 /* --- Names and configuration --- */
@@ -234,8 +233,7 @@
 
 /* --- Store --- */
 
-/* One batch, which must fit a frame with its envelope. Only records of schema version 5 take it
- * above 512 KiB, the limit of earlier versions. */
+/* One batch, which must fit a frame with its envelope. */
 #define BATCH_MAX (960u << 10)
 /* All keys and values of the replicated state, which every scheduler holds in memory. */
 #define STATE_MAX (512u << 20)
@@ -333,8 +331,6 @@
 #define OUTPUT_TAIL_MAX 4096u
 /* Output bytes in one response, well within a frame. */
 #define OUTPUT_CHUNK_MAX (256u << 10)
-/* Bytes per stream for an older client, whose request gives no length. */
-#define OUTPUT_CHUNK_DEFAULT (64u << 10)
 
 /* --- Job files and services --- */
 

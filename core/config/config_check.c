@@ -9,6 +9,7 @@
 #include "core/config/job_rlimits.h"
 #include "core/config/reserved_ids.h"
 #include "core/proto/node_info.h"
+#include "core/proto/release.h"
 #include "core/proto/resource_set.h"
 
 #define INTERFACE_LEN_MAX 15u /* IFNAMSIZ - 1 */
@@ -406,6 +407,12 @@ static void check_store(const struct config *c, struct verdict *v)
 	if ((c->discovery & DISCOVER_STORE) && c->store == CONFIG_STORE_EMBEDDED)
 		refuse(c, SETTING_discovery, v,
 		       "discovery = store needs store = etcd or store = dynamodb");
+	if (c->max_state_level != 0 && c->max_state_level < RELEASE_OLDEST_LEVEL)
+		refuse(c, SETTING_max_state_level, v,
+		       "max_state_level = %u: this release needs level %u; remove the setting once "
+		       "the "
+		       "trial of " RELEASE_OLDEST_PEER " is over, or install that release again",
+		       c->max_state_level, RELEASE_OLDEST_LEVEL);
 	if (config_uses_database(c))
 		check_database(c, v);
 }

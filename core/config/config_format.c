@@ -108,7 +108,7 @@ void config_show(const struct config *c, struct listing_builder *listing)
 }
 
 /* Workers do not depend on the store, so they need neither its settings nor a change after a
- * migration. `store` still appears, with its default, because older nodes include it.
+ * migration. `store` still appears, with its default, so that the fingerprint stays the same.
  *
  * The timings of a failure_detection profile also appear as the defaults, so that workers keep
  * getting jobs while a rolling restart changes the profile. */

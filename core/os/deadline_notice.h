@@ -16,7 +16,7 @@
 #include "core/os/fd.h"
 #include "core/os/linux_compat.h"
 
-/* The supervisor's descriptor. A keeper or launcher before 0.5.0 passes none. */
+/* The supervisor's descriptor. */
 #define DEADLINE_NOTICE_FD    29
 #define DEADLINE_NOTICE_SEALS (F_SEAL_SEAL | F_SEAL_SHRINK | F_SEAL_GROW | F_SEAL_FUTURE_WRITE)
 #define DEADLINE_POLL_MS      1000

@@ -4,7 +4,7 @@
  * Encoding: [[name, ...], [[cell, ...], ...]]. A cell is text, an unsigned integer, a bool or nil.
  * A column whose name starts with '+' appears only in `-o wide` and machine-readable output.
  *
- * Three more fields may follow, which older clients skip: the cursor of the next page, and the
+ * Three more fields may follow: the cursor of the next page, and the
  * names and rows of the data columns. Those hold exact values for programs and never appear in a
  * table. Only they can hold a list of cells. Writers and readers see them as the last columns.
  *

@@ -29,7 +29,6 @@ CODEC_TABLE(query, listing_query,
 	    FIELD_U32(uid),
 	    FIELD_U64(since_us),
 	    FIELD_U64(until_us),
-	    /* Older nodes refuse a query with these fields. */
 	    FIELDS_IF_SET(FIELD_STR(kind)),
 	    FIELDS_IF_SET(FIELD_BOOL(uses_result_quota)));
 

@@ -1,7 +1,7 @@
 /* Paging and filters for the RPCs that return a listing.
  *
- * A query travels as one more element at the end of the method's own arguments. An older node
- * ignores it, and its response is not `paged` (core/proto/listing.h). */
+ * A query travels as one more element at the end of the method's own arguments. The response is then
+ * `paged` (core/proto/listing.h). */
 #pragma once
 
 #include "core/base/limits.h"
@@ -32,7 +32,7 @@ struct listing_query {
 };
 
 /* Append to `out` the arguments of `method`, which may be empty, with the query added. The first
- * page of RPC_PLAN gets none, because an older director would take it for part of the job. */
+ * page of RPC_PLAN gets none, because the director would take it for part of the job. */
 MUST_USE enum err listing_query_encode(uint8_t method, struct bytes arguments,
 				       const struct listing_query *query, struct buffer *out);
 /* Returns ERR_NOT_FOUND if the arguments have no query, and ERR_VERSION if it has a filter that

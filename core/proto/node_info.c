@@ -26,26 +26,6 @@ const char *node_role_name(uint32_t roles)
 	return roles & ROLE_MEMBER ? "member" : "worker";
 }
 
-bool node_version_knows_members(const char *version)
-{
-	return strncmp(version, "0.1.", 4) != 0 && strncmp(version, "0.2.", 4) != 0;
-}
-
-bool node_version_extends_leases(const char *version)
-{
-	return node_version_knows_members(version) && strncmp(version, "0.3.", 4) != 0;
-}
-
-bool node_version_knows_join_drained(const char *version)
-{
-	return node_version_extends_leases(version) && strncmp(version, "0.4.", 4) != 0;
-}
-
-bool node_version_reports_problems(const char *version)
-{
-	return node_version_extends_leases(version) && strncmp(version, "0.4.", 4) != 0;
-}
-
 /* Control characters are rejected: a newline in a name could forge a line of the member list. */
 static bool is_printable(const char *text)
 {

@@ -11,8 +11,7 @@
  *
  * Any other number of fields is ERR_VERSION, because signed fields cannot be skipped.
  *
- * Releases before 0.3 reject unknown roles, which would split the view. ROLE_MEMBER is therefore
- * encoded as ROLE_WORKER, with "+member" after the version. */
+ * ROLE_MEMBER is encoded as ROLE_WORKER, with "+member" after the version. */
 #pragma once
 
 #include <stdint.h>
@@ -34,13 +33,6 @@ enum node_role {
 const char *node_role_name(uint32_t roles);
 /* Whether a scheduler has become a worker, or the reverse. An agent does that by a restart. */
 bool node_roles_are_swapped(uint32_t before, uint32_t after);
-/* Whether a node of this version tells a member-only node from a worker. */
-bool node_version_knows_members(const char *version);
-/* Whether a node of this version answers FRAME_STOP_REQUEST, and marks restarts in its leave. */
-bool node_version_extends_leases(const char *version);
-bool node_version_knows_join_drained(const char *version);
-/* Whether a node of this version sends and takes FRAME_PROBLEMS. */
-bool node_version_reports_problems(const char *version);
 
 struct node_info {
 	struct id id;

@@ -45,7 +45,7 @@ struct stop_request {
 	bool has_deadline;
 	uint64_t deadline_ms; /* time from now that running jobs get to finish */
 	bool force;           /* leave even with the only copy of a result */
-	bool follows_leave;   /* the client learns by itself if the node stays; from 0.5.0 */
+	bool follows_leave; /* the client learns by itself if the node stays; required for a leave */
 };
 
 MUST_USE enum err stop_request_encode(const struct stop_request *request, struct buffer *out);

@@ -6,6 +6,14 @@
 /* UPGRADE_FROM(0.6.0): the previous release. Change it when a release is begun. */
 #define RELEASE_OLDEST_PEER "0.6.0"
 
+/* The state level that it writes. */
+#define RELEASE_OLDEST_LEVEL 9u
+
+/* Ends the refusal to run beside an older node. */
+#define UPGRADE_REMEDY                                                                             \
+	"finish the upgrade to " RELEASE_OLDEST_PEER                                               \
+	" first, or stop every node and start them all with " WITAN_VERSION
+
 #define ERROR_OLD_CLIENT                                                                           \
 	"this client is older than " RELEASE_OLDEST_PEER                                           \
 	", which the cluster no longer serves; install version " WITAN_VERSION

@@ -71,7 +71,7 @@ enum err rpc_request_encode_with_token(const struct rpc_request *request, struct
 	return rpc_request_encode(&wrapped, out);
 }
 
-/* Any other value counts as no account, as it does for older versions. */
+/* Any other value counts as no account. */
 static void read_account(struct bytes field, char out[NAME_MAX_LEN + 1])
 {
 	struct unpack u = unpack_of(field);
@@ -106,7 +106,6 @@ enum err rpc_request_decode(struct bytes body, struct rpc_request *out)
 		request.local_role = unpack_u8(&u);
 		n--;
 	}
-	/* Older versions accept any value in this place. */
 	if (n > REQUEST_FIELDS) {
 		request.typed_cells = bytes_equal(unpack_raw(&u, FRAME_MAX), BYTES("\xc3"));
 		n--;
@@ -127,11 +126,6 @@ enum err rpc_request_decode(struct bytes body, struct rpc_request *out)
 		return ERR_MALFORMED;
 	*out = request;
 	return OK;
-}
-
-bool rpc_response_refuses_key(int code, enum rpc_error_kind kind)
-{
-	return code == EXIT_USAGE && (kind == RPC_ERROR_OTHER || kind == RPC_ERROR_UNSUPPORTED);
 }
 
 enum err rpc_response_encode(const struct rpc_response *response, struct buffer *out)

@@ -57,7 +57,7 @@ struct rpc_request {
 	 * that node's own user. Encoded as a sixth field, if it is set and there is no token. */
 	uint8_t local_role;
 	/* The client reads typed cells in listings (core/proto/listing.h). Encoded after all of the
-	 * above, if true. An older node drops it when it forwards the request. */
+	 * above, if true. */
 	bool typed_cells;
 	/* The name of `uid` on the first node; empty for root, or if it is unknown. Encoded last, if
 	 * it is set and there is no token. */
@@ -88,20 +88,15 @@ struct rpc_response {
 /* A request is encoded as [method, node, uid, hops, arguments as bin], a response as [code, body as
  * bin, error, optional kind]. Unknown trailing fields are skipped. On failure `out` is unchanged.
  *
- * A request with a token is [127, node, uid, hops, arguments, method, token]. An older node finds
- * an unknown method there and refuses it, instead of serving it as a local user's.
+ * A request with a token is [127, node, uid, hops, arguments, method, token]. 
  *
- * A request with a key is [126, node, uid, hops, arguments, method or 127, key] and then the rest.
- * Older nodes refuse that too, so a request that is served never loses its key on the way. */
+ * A request with a key is [126, node, uid, hops, arguments, method or 127, key] and then the rest. */
 MUST_USE enum err rpc_request_encode(const struct rpc_request *request, struct buffer *out);
 /* Encode the request of a remote caller. Its claims about the caller are dropped. */
 MUST_USE enum err rpc_request_encode_with_token(const struct rpc_request *request,
 						struct bytes token, struct buffer *out);
 /* The result borrows from `body`. Returns ERR_VERSION for an unknown method. */
 MUST_USE enum err rpc_request_decode(struct bytes body, struct rpc_request *out);
-/* Whether a request with a key may have been refused for having one, by a node or a cluster that is
- * too old. No try with the key has taken effect then, and the client sends the request without. */
-bool rpc_response_refuses_key(int code, enum rpc_error_kind kind);
 /* Truncates the error message to RPC_ERROR_MAX. */
 MUST_USE enum err rpc_response_encode(const struct rpc_response *response, struct buffer *out);
 /* Encode a successful response without copying a large body: call rpc_response_begin() on an empty

@@ -51,14 +51,12 @@ struct rpc_method_info {
 	/* A change that clients send with an idempotency key, and so may send again. See
 	 * sched/director/control/change_keys.h. */
 	bool keyed;
-	bool unsafe_without_key; /* if the cluster is too old for keys, it could take effect twice */
 	enum rpc_cost cost;
 	bool may_name_node; /* ROUTE_LOCAL: goes to the node named in the request, if any */
 	bool for_worker;    /* ROUTE_NODE: the node's worker serves it */
 	/* The state level that the request needs, whatever its fields (sched/state/schema_version.h).
 	 * Below it, the director refuses the request as a conflict. */
 	uint32_t level;
-	uint8_t level_code; /* or with this exit code, because a release did so */
 };
 
 /* The columns are: name, wire number, route, role, and other members of rpc_method_info by name.
@@ -114,11 +112,9 @@ struct rpc_method_info {
 	/* -> listing of one row: that node's store */                                                    \
 	X(RPC_STORE_STATUS, 39, ROUTE_NODE, ACCESS_VIEWER, .repeatable = true)                            \
 	/* switchover_request -> role_change */                                                           \
-	X(RPC_SWITCH_OVER, 27, ROUTE_DIRECTOR, ACCESS_ADMIN, .cost = COST_SLOW, .keyed = true,            \
-	  .unsafe_without_key = true)                                                                     \
+	X(RPC_SWITCH_OVER, 27, ROUTE_DIRECTOR, ACCESS_ADMIN, .cost = COST_SLOW, .keyed = true)            \
 	/* drill_request -> the epoch, or role_change */                                                  \
-	X(RPC_DRILL, 29, ROUTE_DIRECTOR, ACCESS_ADMIN, .cost = COST_SLOW, .keyed = true,                  \
-	  .unsafe_without_key = true)                                                                     \
+	X(RPC_DRILL, 29, ROUTE_DIRECTOR, ACCESS_ADMIN, .cost = COST_SLOW, .keyed = true)                  \
 	/* recovery_request -> recovery_response */                                                       \
 	X(RPC_CONFIRM_LOSS, 7, ROUTE_LOCAL, ACCESS_ADMIN, .cost = COST_SLOW)                              \
 	/* recovery_request -> recovery_response */                                                       \
@@ -133,10 +129,9 @@ struct rpc_method_info {
 	X(RPC_SUBMIT, 22, ROUTE_DIRECTOR, ACCESS_OPERATOR, .cost = COST_SMALL, .for_jobs = true)          \
 	/* submission_query -> submit_response: the caller's job with that idempotency key */             \
 	X(RPC_SUBMISSION, 244, ROUTE_DIRECTOR, ACCESS_OPERATOR, .repeatable = true,                       \
-	  .for_jobs = true, .level = 9)                                                                   \
+	  .for_jobs = true)                                                                               \
 	/* lines_part -> nothing; stores input for `--each-line` (sched/job/arrays/lines.h) */            \
-	X(RPC_LINES_PUT, 150, ROUTE_DIRECTOR, ACCESS_OPERATOR, .repeatable = true, .level = 5,            \
-	  .level_code = EXIT_NO_DIRECTOR)                                                                 \
+	X(RPC_LINES_PUT, 150, ROUTE_DIRECTOR, ACCESS_OPERATOR, .repeatable = true)                        \
 	/* submit_request -> listing: where it would run now */                                           \
 	X(RPC_PLAN, 80, ROUTE_DIRECTOR, ACCESS_VIEWER, .repeatable = true)                                \
 	/* job_list_request -> listing */                                                                 \
@@ -150,8 +145,7 @@ struct rpc_method_info {
 	/* -> listing (sched/api/activity_columns.h) */                                                   \
 	X(RPC_ACTIVITY, 250, ROUTE_DIRECTOR, ACCESS_VIEWER, .repeatable = true)                           \
 	/* usage_request -> listing */                                                                    \
-	X(RPC_USAGE, 175, ROUTE_DIRECTOR, ACCESS_VIEWER, .repeatable = true, .level = 6,                  \
-	  .level_code = EXIT_USAGE)                                                                       \
+	X(RPC_USAGE, 175, ROUTE_DIRECTOR, ACCESS_VIEWER, .repeatable = true)                              \
 	/* -> listing; makes the workers report their load for a while */                                 \
 	X(RPC_WORKER_LOAD, 177, ROUTE_DIRECTOR, ACCESS_VIEWER, .repeatable = true)                        \
 	/* service_submit_request, naming a calendar entry -> submit_response */                          \
@@ -161,8 +155,7 @@ struct rpc_method_info {
 	/* -> listing: recent queue depth and throughput */                                               \
 	X(RPC_JOB_STATS, 86, ROUTE_DIRECTOR, ACCESS_VIEWER, .repeatable = true)                           \
 	/* job_event_cursor -> job_events_page */                                                         \
-	X(RPC_JOB_EVENTS, 87, ROUTE_DIRECTOR, ACCESS_VIEWER, .repeatable = true, .level = 7,              \
-	  .level_code = EXIT_NO_DIRECTOR)                                                                 \
+	X(RPC_JOB_EVENTS, 87, ROUTE_DIRECTOR, ACCESS_VIEWER, .repeatable = true)                          \
 	/* job_wait_request -> job_status, once it changes */                                             \
 	X(RPC_JOB_WAIT, 25, ROUTE_DIRECTOR, ACCESS_VIEWER, .repeatable = true,                            \
 	  .cost = COST_LONG_POLL)                                                                         \
@@ -171,20 +164,17 @@ struct rpc_method_info {
 	  .repeatable = true, .for_jobs = true, .keyed = true)                                            \
 	/* job_request -> nothing */                                                                      \
 	X(RPC_JOB_REQUEUE, 230, ROUTE_DIRECTOR, ACCESS_OPERATOR, .cost = COST_SMALL,                      \
-	  .for_jobs = true, .keyed = true, .unsafe_without_key = true, .level = 6,                        \
-	  .level_code = EXIT_NO_DIRECTOR)                                                                 \
+	  .for_jobs = true, .keyed = true)                                                                \
 	/* job_rerun_request -> nothing */                                                                \
-	X(RPC_JOB_RERUN, 232, ROUTE_DIRECTOR, ACCESS_OPERATOR, .cost = COST_SMALL, .keyed = true,         \
-	  .unsafe_without_key = true, .level = 8)                                                         \
+	X(RPC_JOB_RERUN, 232, ROUTE_DIRECTOR, ACCESS_OPERATOR, .cost = COST_SMALL, .keyed = true)         \
 	X(RPC_JOB_RERUN_LIMITS, 243, ROUTE_DIRECTOR, ACCESS_OPERATOR, .cost = COST_SMALL,                 \
-	  .keyed = true, .unsafe_without_key = true, .level = 9)                                          \
+	  .keyed = true)                                                                                  \
 	/* job_set_request -> nothing or job_set_response */                                              \
 	X(RPC_JOB_SET, 231, ROUTE_DIRECTOR, ACCESS_OPERATOR, .cost = COST_SMALL,                          \
-	  .repeatable = true, .for_jobs = true, .level = 7, .level_code = EXIT_NO_DIRECTOR)               \
+	  .repeatable = true, .for_jobs = true)                                                           \
 	/* job_action_request -> nothing */                                                               \
 	X(RPC_JOB_ACTION, 50, ROUTE_DIRECTOR, ACCESS_OPERATOR, .cost = COST_SMALL,                        \
-	  .for_jobs = true, .keyed = true, .unsafe_without_key = true, .level = 2,                        \
-	  .level_code = EXIT_NO_DIRECTOR)                                                                 \
+	  .for_jobs = true, .keyed = true)                                                                \
 	/* session_open_request -> nothing (sched/proto/messages/session_protocol.h) */                   \
 	X(RPC_SESSION_OPEN, 200, ROUTE_DIRECTOR, ACCESS_OPERATOR, .repeatable = true,                     \
 	  .cost = COST_SMALL, .for_jobs = true)                                                           \
@@ -203,12 +193,11 @@ struct rpc_method_info {
 	/* worker_admin_request -> worker_admin_response; a worker may act only on itself */              \
 	X(RPC_WORKER_ADMIN, 75, ROUTE_DIRECTOR, ACCESS_ADMIN, .peer = PEER_WORKER, .keyed = true)         \
 	/* reboot_request -> nothing */                                                                   \
-	X(RPC_REBOOT, 76, ROUTE_DIRECTOR, ACCESS_ADMIN, .privileged = true, .keyed = true,                \
-	  .level = 8)                                                                                     \
+	X(RPC_REBOOT, 76, ROUTE_DIRECTOR, ACCESS_ADMIN, .privileged = true, .keyed = true)                \
 	/* -> listing */                                                                                  \
 	X(RPC_REBOOTS, 77, ROUTE_DIRECTOR, ACCESS_VIEWER, .repeatable = true)                             \
 	/* window_request -> nothing */                                                                   \
-	X(RPC_WINDOW_CHANGE, 151, ROUTE_DIRECTOR, ACCESS_ADMIN, .keyed = true, .level = 8)                \
+	X(RPC_WINDOW_CHANGE, 151, ROUTE_DIRECTOR, ACCESS_ADMIN, .keyed = true)                            \
 	/* -> listing */                                                                                  \
 	X(RPC_WINDOWS, 152, ROUTE_DIRECTOR, ACCESS_VIEWER, .repeatable = true)                            \
 	/* window_name -> listing of the jobs that may run into it */                                     \
@@ -218,8 +207,7 @@ struct rpc_method_info {
 	/* group_request -> listing of its workers */                                                     \
 	X(RPC_GROUP, 83, ROUTE_DIRECTOR, ACCESS_VIEWER, .repeatable = true)                               \
 	/* group_set_request -> nothing */                                                                \
-	X(RPC_GROUP_SET, 84, ROUTE_DIRECTOR, ACCESS_ADMIN, .repeatable = true, .level = 2,                \
-	  .level_code = EXIT_ERROR)                                                                       \
+	X(RPC_GROUP_SET, 84, ROUTE_DIRECTOR, ACCESS_ADMIN, .repeatable = true)                            \
 	/* group_request -> nothing */                                                                    \
 	X(RPC_GROUP_REMOVE, 85, ROUTE_DIRECTOR, ACCESS_ADMIN, .keyed = true)                              \
                                                                                                           \
@@ -227,8 +215,7 @@ struct rpc_method_info {
 	/* limits_request -> listing */                                                                   \
 	X(RPC_LIMITS, 170, ROUTE_DIRECTOR, ACCESS_VIEWER, .repeatable = true)                             \
 	/* limit_set_request -> nothing */                                                                \
-	X(RPC_LIMIT_SET, 171, ROUTE_DIRECTOR, ACCESS_ADMIN, .privileged = true, .keyed = true,            \
-	  .level = 6, .level_code = EXIT_ERROR)                                                           \
+	X(RPC_LIMIT_SET, 171, ROUTE_DIRECTOR, ACCESS_ADMIN, .privileged = true, .keyed = true)            \
                                                                                                           \
 	/* --- services and the calendar --- */                                                           \
 	/* -> listing */                                                                                  \
@@ -236,11 +223,9 @@ struct rpc_method_info {
 	/* service_request -> service_record */                                                           \
 	X(RPC_SERVICE, 62, ROUTE_DIRECTOR, ACCESS_VIEWER, .repeatable = true)                             \
 	/* service_request -> nothing */                                                                  \
-	X(RPC_SERVICE_PUT, 60, ROUTE_DIRECTOR, ACCESS_OPERATOR, .repeatable = true, .level = 2,           \
-	  .level_code = EXIT_NO_DIRECTOR)                                                                 \
+	X(RPC_SERVICE_PUT, 60, ROUTE_DIRECTOR, ACCESS_OPERATOR, .repeatable = true)                       \
 	/* service_request -> nothing */                                                                  \
-	X(RPC_SERVICE_REMOVE, 63, ROUTE_DIRECTOR, ACCESS_OPERATOR, .keyed = true, .level = 2,             \
-	  .level_code = EXIT_NO_DIRECTOR)                                                                 \
+	X(RPC_SERVICE_REMOVE, 63, ROUTE_DIRECTOR, ACCESS_OPERATOR, .keyed = true)                         \
 	/* service_submit_request -> submit_response */                                                   \
 	X(RPC_SERVICE_SUBMIT, 64, ROUTE_DIRECTOR, ACCESS_OPERATOR, .cost = COST_SMALL)                    \
 	/* -> listing */                                                                                  \
@@ -248,8 +233,7 @@ struct rpc_method_info {
 	/* calendar_request -> listing of one row */                                                      \
 	X(RPC_CALENDAR, 67, ROUTE_DIRECTOR, ACCESS_VIEWER, .repeatable = true)                            \
 	/* calendar_put_request -> nothing */                                                             \
-	X(RPC_CALENDAR_PUT, 65, ROUTE_DIRECTOR, ACCESS_OPERATOR, .repeatable = true, .level = 2,          \
-	  .level_code = EXIT_NO_DIRECTOR)                                                                 \
+	X(RPC_CALENDAR_PUT, 65, ROUTE_DIRECTOR, ACCESS_OPERATOR, .repeatable = true)                      \
 	/* calendar_request -> nothing */                                                                 \
 	X(RPC_CALENDAR_REMOVE, 68, ROUTE_DIRECTOR, ACCESS_OPERATOR, .keyed = true)                        \
 	/* calendar_request -> nothing */                                                                 \
@@ -282,12 +266,10 @@ struct rpc_method_info {
 	/* results_request -> results_page */                                                             \
 	X(RPC_JOB_RESULTS, 145, ROUTE_DIRECTOR, ACCESS_OPERATOR, .repeatable = true)                      \
 	/* results_release_request -> nothing */                                                          \
-	X(RPC_RESULTS_CONFIRM, 240, ROUTE_DIRECTOR, ACCESS_OPERATOR, .repeatable = true,                  \
-	  .level = 8)                                                                                     \
-	X(RPC_RESULTS_DELETE, 241, ROUTE_DIRECTOR, ACCESS_OPERATOR, .repeatable = true,                   \
-	  .level = 8)                                                                                     \
+	X(RPC_RESULTS_CONFIRM, 240, ROUTE_DIRECTOR, ACCESS_OPERATOR, .repeatable = true)                  \
+	X(RPC_RESULTS_DELETE, 241, ROUTE_DIRECTOR, ACCESS_OPERATOR, .repeatable = true)                   \
 	/* array_reader_request -> nothing */                                                             \
-	X(RPC_ARRAY_READER, 242, ROUTE_DIRECTOR, ACCESS_OPERATOR, .repeatable = true, .level = 8)         \
+	X(RPC_ARRAY_READER, 242, ROUTE_DIRECTOR, ACCESS_OPERATOR, .repeatable = true)                     \
 	/* -> held_results (sched/proto/results/held_results.h): those that the node knows as promised */ \
 	X(RPC_NODE_RESULTS, 146, ROUTE_NODE, ACCESS_ADMIN)                                                \
 	/* worker_admin_request -> held_results, from the records; an operator gets its own */            \
@@ -301,42 +283,35 @@ struct rpc_method_info {
 	/* access_request -> text */                                                                      \
 	X(RPC_LOGIN_BEGIN, 102, ROUTE_DIRECTOR, ACCESS_NONE, .privileged = true)                          \
 	/* access_request -> nothing */                                                                   \
-	X(RPC_LOGIN_FINISH, 103, ROUTE_DIRECTOR, ACCESS_NONE, .privileged = true, .level = 4,             \
-	  .level_code = EXIT_NO_DIRECTOR)                                                                 \
+	X(RPC_LOGIN_FINISH, 103, ROUTE_DIRECTOR, ACCESS_NONE, .privileged = true)                         \
 	/* -> nothing; ends the caller's session, but leaves a named token valid */                       \
-	X(RPC_LOGOUT, 104, ROUTE_DIRECTOR, ACCESS_VIEWER, .keyed = true, .level = 4,                      \
-	  .level_code = EXIT_NO_DIRECTOR)                                                                 \
+	X(RPC_LOGOUT, 104, ROUTE_DIRECTOR, ACCESS_VIEWER, .keyed = true)                                  \
 	/* -> listing */                                                                                  \
 	X(RPC_USERS, 105, ROUTE_DIRECTOR, ACCESS_ADMIN, .privileged = true, .repeatable = true)           \
 	/* access_request -> nothing */                                                                   \
-	X(RPC_USER_ADD, 106, ROUTE_DIRECTOR, ACCESS_ADMIN, .privileged = true, .repeatable = true,        \
-	  .level = 4, .level_code = EXIT_NO_DIRECTOR)                                                     \
+	X(RPC_USER_ADD, 106, ROUTE_DIRECTOR, ACCESS_ADMIN, .privileged = true, .repeatable = true)        \
 	/* access_request -> nothing; below admin, only the caller's own */                               \
 	X(RPC_USER_PASSWORD, 107, ROUTE_DIRECTOR, ACCESS_VIEWER, .privileged = true,                      \
-	  .keyed = true, .level = 4, .level_code = EXIT_NO_DIRECTOR)                                      \
+	  .keyed = true)                                                                                  \
 	/* access_request -> nothing */                                                                   \
-	X(RPC_USER_ROLE, 108, ROUTE_DIRECTOR, ACCESS_ADMIN, .privileged = true, .keyed = true,            \
-	  .level = 4, .level_code = EXIT_NO_DIRECTOR)                                                     \
+	X(RPC_USER_ROLE, 108, ROUTE_DIRECTOR, ACCESS_ADMIN, .privileged = true, .keyed = true)            \
 	/* access_request -> nothing */                                                                   \
-	X(RPC_USER_REMOVE, 109, ROUTE_DIRECTOR, ACCESS_ADMIN, .privileged = true, .keyed = true,          \
-	  .level = 4, .level_code = EXIT_NO_DIRECTOR)                                                     \
+	X(RPC_USER_REMOVE, 109, ROUTE_DIRECTOR, ACCESS_ADMIN, .privileged = true, .keyed = true)          \
 	/* -> listing */                                                                                  \
 	X(RPC_TOKENS, 110, ROUTE_DIRECTOR, ACCESS_ADMIN, .privileged = true, .repeatable = true)          \
 	/* access_request -> nothing */                                                                   \
 	X(RPC_TOKEN_CREATE, 111, ROUTE_DIRECTOR, ACCESS_ADMIN, .privileged = true,                        \
-	  .repeatable = true, .level = 4, .level_code = EXIT_NO_DIRECTOR)                                 \
+	  .repeatable = true)                                                                             \
 	/* access_request -> nothing */                                                                   \
-	X(RPC_TOKEN_REVOKE, 112, ROUTE_DIRECTOR, ACCESS_ADMIN, .privileged = true, .keyed = true,         \
-	  .level = 4, .level_code = EXIT_NO_DIRECTOR)                                                     \
+	X(RPC_TOKEN_REVOKE, 112, ROUTE_DIRECTOR, ACCESS_ADMIN, .privileged = true, .keyed = true)         \
 	/* link_request -> nothing */                                                                     \
-	X(RPC_USER_LINK, 165, ROUTE_DIRECTOR, ACCESS_ADMIN, .privileged = true, .keyed = true,            \
-	  .level = 6, .level_code = EXIT_NO_DIRECTOR)                                                     \
+	X(RPC_USER_LINK, 165, ROUTE_DIRECTOR, ACCESS_ADMIN, .privileged = true, .keyed = true)            \
 	/* -> listing */                                                                                  \
 	X(RPC_LOGIN_NODES, 167, ROUTE_DIRECTOR, ACCESS_ADMIN, .privileged = true,                         \
 	  .repeatable = true)                                                                             \
 	/* login_node_request -> nothing */                                                               \
 	X(RPC_LOGIN_NODE_CHANGE, 168, ROUTE_DIRECTOR, ACCESS_ADMIN, .privileged = true,                   \
-	  .keyed = true, .level = 6, .level_code = EXIT_NO_DIRECTOR)                                      \
+	  .keyed = true)                                                                                  \
                                                                                                           \
 	/* --- keys and enrolment --- */                                                                  \
 	/* credentials_request -> a grant, or nothing; checked by net/node/credential_server.c */         \
@@ -356,13 +331,12 @@ struct rpc_method_info {
 	  .repeatable = true)                                                                             \
 	/* invite_request -> nothing */                                                                   \
 	X(RPC_INVITE_CREATE, 131, ROUTE_DIRECTOR, ACCESS_ADMIN, .privileged = true,                       \
-	  .repeatable = true, .level = 5, .level_code = EXIT_NO_DIRECTOR)                                 \
+	  .repeatable = true)                                                                             \
 	/* invite_request -> nothing */                                                                   \
 	X(RPC_INVITE_REVOKE, 133, ROUTE_DIRECTOR, ACCESS_ADMIN, .privileged = true,                       \
-	  .repeatable = true, .level = 5, .level_code = EXIT_NO_DIRECTOR)                                 \
+	  .repeatable = true)                                                                             \
 	/* invite_request -> nothing; a scheduler asks before it enrols a node */                         \
-	X(RPC_INVITE_REDEEM, 134, ROUTE_DIRECTOR, ACCESS_NONE, .node_only = true, .level = 5,             \
-	  .level_code = EXIT_NO_DIRECTOR)
+	X(RPC_INVITE_REDEEM, 134, ROUTE_DIRECTOR, ACCESS_NONE, .node_only = true)
 
 enum rpc_method {
 #define X(name, number, ...) name = number,

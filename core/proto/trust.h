@@ -45,7 +45,7 @@ static inline bool trust_is_secure(const struct trust *trust)
 
 bool trust_is_revoked(const struct trust *trust, struct id node);
 /* A worker's certificate also serves a member-only node. A certificate with ROLE_MEMBER grants no
- * other role: it has ROLE_WORKER only because releases before 0.3 take its holder for a worker. */
+ * other role: it has ROLE_WORKER only because its holder claims that role in the handshake. */
 bool trust_grants_roles(const struct certificate *certificate, uint32_t roles);
 /* Decide whether `certificate` lets the holder of `key` take all of `roles`, whatever the mode.
  * `verified` skips the signature check, for a certificate that has passed it before. TRUST_EXPIRED

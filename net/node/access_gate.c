@@ -241,7 +241,7 @@ static bool admit_login_user(const struct gate *g)
 
 	if (!is_listed && g->n->lifecycle.is_director)
 		return refuse(g, EXIT_DENIED, error);
-	/* Without a role, the question grants nothing if an older director ignores the node. */
+	/* Without a role, the question itself grants nothing. */
 	g->request->uid = is_listed ? caller.uid : NOBODY_UID;
 	g->request->local_role = is_listed ? ACCESS_OPERATOR : ACCESS_NONE;
 	return !is_listed || needs_director(g, &caller) ? ask_director(g) : true;

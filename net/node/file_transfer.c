@@ -19,14 +19,6 @@
 
 #define TICKET_KEY_LABEL "witan part tickets"
 
-static bool workers_take_parts(const void *context, bool have_heads)
-{
-	const struct node *n = context;
-
-	return director_workers_support(n->director, EXEC_CAP_FILES,
-					have_heads ? EXEC_CAP_PACK_HEADS : EXEC_CAP_UPLOAD_PARTS);
-}
-
 static uint64_t stored_files_limit(const void *context, const struct rpc_request *request)
 {
 	const struct node *n = context;
@@ -103,7 +95,6 @@ struct transfer *node_files_open(const struct node *n, const struct node_options
 					 .quota = n->config->files_max ? n->config->files_max
 								       : options->disk_size / 10,
 					 .stored_files_limit = stored_files_limit,
-					 .workers_take_parts = workers_take_parts,
 					 .map = n->director ? store_map(n->store) : NULL};
 
 	crypto_generichash(config.ticket_key, sizeof(config.ticket_key),

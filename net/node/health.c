@@ -80,7 +80,7 @@ static enum health_condition assess_as_member(const struct node *n)
 {
 	if (swim_size(n->views[VIEW_ALL]) == 1)
 		return CONDITION_ISOLATED;
-	return n->lifecycle.sees_old_scheduler ? CONDITION_OLD_SCHEDULER : CONDITION_OK;
+	return CONDITION_OK;
 }
 
 static bool has_failed_self_test(const struct node *n)

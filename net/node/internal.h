@@ -116,7 +116,7 @@ struct lifecycle {
 	bool is_role_undecided;      /* see embedded_is_role_undecided() */
 	bool has_failed_promotion;   /* see struct agent_role */
 	bool is_finishing;           /* likewise */
-	bool sees_old_scheduler;     /* member-only nodes: see node_version_knows_members() */
+	bool has_had_director;       /* see director_release.h */
 	bool self_restarted;         /* the previous boot ended with EXIT_RESTART */
 	uint64_t restart_allowed_us; /* earliest self-restart; UINT64_MAX while one is pending */
 	/* Leadership, as last reported by the store. */

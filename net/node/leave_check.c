@@ -13,7 +13,6 @@
 #include "sched/job/records/result_copy.h"
 #include "sched/proto/results/held_results.h"
 #include "sched/proto/results/result_moves.h"
-#include "sched/state/schema_version.h"
 #include "sched/store/store.h"
 #include "sched/transfer/transfer.h"
 #include "sched/worker/worker.h"
@@ -21,7 +20,6 @@
 #define REQUEST_INTERVAL_US UINT64_C(300000)
 #define CLIENT_WAIT_US      UINT64_C(5000000)
 #define LOGGED_JOBS_MAX     1000u
-#define NAMED_JOBS_MAX      10u /* in a response */
 
 void leave_check_begin(struct node *n, uint64_t deadline_us)
 {
@@ -54,8 +52,7 @@ static bool may_keep_copies(const struct node *n)
 	if (!n->director)
 		return false;
 	/* A stored file may be a copy whose record has not been applied here yet. */
-	if (transfer_has_any_blob(n->transfer) && !id_is_none(n->lifecycle.leader) &&
-	    schema_version_read(store_map(n->store)) >= SCHEMA_RETENTION)
+	if (transfer_has_any_blob(n->transfer) && !id_is_none(n->lifecycle.leader))
 		return true;
 	while (kv_next(store_map(n->store), key, &key, &record) == OK &&
 	       state_key_kind(key, &name) == STATE_RESULT_COPY)
@@ -194,64 +191,11 @@ static enum leave_verdict decide(struct node *n)
 	return LEAVE_WAIT;
 }
 
-/* --- Clients before 0.5.0 --- */
-
-bool leave_check_can_hold_response(const struct node *n)
-{
-	return n->lifecycle.state <= LIFECYCLE_STOPPING_WORKER && leave_check_is_needed(n) &&
-	       (!n->worker || worker_running_count(n->worker) == 0);
-}
-
-void leave_check_hold_response(struct node *n, const struct event *request)
-{
-	n->leave_check.held_response.client = request->frame.peer;
-	n->leave_check.held_response.request_id = request->frame.request_id;
-	n->leave_check.held_response.until_us = n->now_us + CLIENT_WAIT_US;
-}
-
-static void format_stay(const struct held_results *results, char text[RPC_ERROR_MAX])
-{
-	const size_t count = held_results_count(results);
-
-	snprintf(text, RPC_ERROR_MAX,
-		 "not leaving: %s. Run `witan node leave` of version 0.5.0 or later for details, "
-		 "or to force it%s",
-		 describe_obstacle(results), count > 0 ? ". The first jobs:" : "");
-	for (size_t i = 0; i < count && i < NAMED_JOBS_MAX; i++)
-		snprintf(text + strlen(text), RPC_ERROR_MAX - strlen(text), " %s",
-			 id_text(held_results_job(results, i)).s);
-}
-
-static void release_response(struct node *n, enum leave_verdict verdict)
-{
-	struct leave_check *check = &n->leave_check;
-	struct rpc_response response = {.code = EXIT_OK};
-	char error[RPC_ERROR_MAX];
-
-	if (verdict == LEAVE_STAY) {
-		const struct held_results results = kept_results(n);
-
-		format_stay(&results, error);
-		response = (struct rpc_response){.code = EXIT_ERROR, .error = bytes_str(error)};
-	} else {
-		response.body =
-			OUTBOX_ENCODE(n->effects, stop_response_encode, &(struct stop_response){0});
-	}
-	outbox_respond(n->effects, &check->held_response.client, PURPOSE_LOCAL,
-		       check->held_response.request_id, response);
-	check->held_response.until_us = 0;
-}
-
-/* --- The verdict --- */
-
 enum leave_verdict leave_check_poll(struct node *n)
 {
 	struct leave_check *check = &n->leave_check;
 	const enum leave_verdict verdict = check->is_going ? LEAVE_GO : decide(n);
 
-	if (check->held_response.until_us != 0 &&
-	    (verdict != LEAVE_WAIT || n->now_us >= check->held_response.until_us))
-		release_response(n, verdict);
 	check->is_going = verdict == LEAVE_GO;
 	return check->is_going && n->now_us < check->client_until_us ? LEAVE_WAIT : verdict;
 }
@@ -311,9 +255,7 @@ bool leave_check_take_response(struct node *n, const struct event *event)
 		return true;
 	check->answered_us = n->now_us;
 	buffer_clear(&check->results);
-	/* An older director lists what the worker has saved, and knows nothing of sole copies. */
-	if (results.is_moving)
-		keep_own_copies(n, results);
+	keep_own_copies(n, results);
 	results = kept_results(n);
 	if (held_results_count(&results) == 0)
 		check->verdict = LEAVE_GO;

@@ -23,11 +23,6 @@ struct leave_check {
 	bool is_going;              /* it only waits to tell a client so */
 	uint64_t client_until_us;   /* a client that follows the leave may ask again until then */
 	struct buffer results;      /* encoded held_results: what keeps, or has kept, the node */
-	struct {
-		struct peer client;
-		uint64_t request_id;
-		uint64_t until_us; /* 0 if none is held */
-	} held_response;
 };
 
 void leave_check_begin(struct node *n, uint64_t deadline_us);
@@ -35,11 +30,6 @@ void leave_check_begin(struct node *n, uint64_t deadline_us);
 bool leave_check_is_needed(const struct node *n);
 /* Whether the copies on this scheduler no longer count. */
 bool leave_check_has_withdrawn(const struct node *n);
-/* A client before 0.5.0 can fail only through the response to RPC_LEAVE, for which it waits 10 s. So
- * the response is held for part of that time. The leave itself is the same for every client. */
-bool leave_check_can_hold_response(const struct node *n);
-/* Call after the leave has begun. */
-void leave_check_hold_response(struct node *n, const struct event *request);
 /* Call repeatedly once the node's jobs have ended. Logs the reason for LEAVE_STAY. */
 enum leave_verdict leave_check_poll(struct node *n);
 /* Returns false if the FRAME_RESPONSE is for another module. */

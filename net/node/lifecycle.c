@@ -239,34 +239,10 @@ static void update_in_process_worker(struct node *n)
 	node_dispatch_effects(n, COMPONENT_WORKER);
 }
 
-static void find_old_scheduler(void *context, const struct member *member)
-{
-	struct node *n = context;
-
-	if (member->info->roles & ROLE_SCHEDULER)
-		n->lifecycle.sees_old_scheduler |= !node_version_knows_members(
-			swim_node_info(n->views[VIEW_ALL], member->info->id)->version);
-}
-
-/* The node stays, because leaving would take a working server out of its load balancers. */
-static void check_scheduler_versions(struct node *n)
-{
-	const bool has_warned = n->lifecycle.sees_old_scheduler;
-
-	n->lifecycle.sees_old_scheduler = false;
-	swim_for_each(n->views[VIEW_ALL], find_old_scheduler, n);
-	if (n->lifecycle.sees_old_scheduler && !has_warned)
-		outbox_log(n->effects, LOG_LEVEL_WARN,
-			   "a scheduler older than 0.3 takes this member-only node for a worker, "
-			   "and may stop running jobs itself; upgrade it");
-}
-
 static void handle_member_change(struct node *n, const struct event *event)
 {
 	event_history_member_changed(&n->history, event);
 	update_in_process_worker(n);
-	if (node_is_member_only(n) && (event->notification.member.info->roles & ROLE_SCHEDULER))
-		check_scheduler_versions(n);
 	if (event->notification.member.state == MEMBER_ALIVE &&
 	    !id_equal(event->notification.member.info->id, n->identity->id))
 		mark_joined(n);
@@ -359,8 +335,7 @@ static void poll_extension(struct node *n)
 		leave_extending_leases(n);
 	} else if (n->now_us >= n->lifecycle.next_stop_request_us) {
 		n->lifecycle.next_stop_request_us = n->now_us + STOP_REQUEST_INTERVAL_US;
-		if (!planned_stop_send_request(n))
-			leave_extending_leases(n);
+		planned_stop_send_request(n);
 	}
 }
 

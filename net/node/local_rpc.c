@@ -5,6 +5,7 @@
 #include "core/proto/https_status.h"
 #include "core/proto/node_columns.h"
 #include "core/proto/node_rpc.h"
+#include "core/proto/release.h"
 #include "discovery/discovery.h"
 #include "gossip/swim.h"
 #include "net/node/dispatch.h"
@@ -243,6 +244,10 @@ static void handle_shutdown(struct node *n, const struct event *event,
 		router_respond_unreadable(event, n->effects);
 		return;
 	}
+	if (options.leave && !args.follows_leave) { /* it would report success if the node stays */
+		router_respond_error(event, EXIT_USAGE, ERROR_OLD_CLIENT, n->effects);
+		return;
+	}
 	if (options.leave && n->director && is_last_replica(n)) {
 		router_respond_error(
 			event, EXIT_ERROR,
@@ -265,15 +270,9 @@ static void handle_shutdown(struct node *n, const struct event *event,
 		options.deadline_us = n->now_us + args.deadline_ms * 1000;
 	if (options.drain)
 		options.hooks_deadline_us = options.deadline_us;
-	const bool holds_response =
-		options.leave && !args.follows_leave && leave_check_can_hold_response(n);
-
-	if (!holds_response)
-		respond_with_job_count(n, event, &options);
+	respond_with_job_count(n, event, &options);
 	n->lifecycle.stopped_by_command = true;
 	lifecycle_shutdown(n, &options);
-	if (holds_response)
-		leave_check_hold_response(n, event);
 	node_dispatch_effects(n, COMPONENT_LIFECYCLE);
 }
 

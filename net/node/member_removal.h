@@ -1,5 +1,5 @@
 /* `witan node remove` for member-only nodes, which only gossip knows. A removal travels as a user
- * event, so in secure mode a scheduler must sign it. It selects no node: older ones only relay it. */
+ * event, so in secure mode a scheduler must sign it. It selects no node, so no handler runs. */
 #pragma once
 
 #include "gossip/swim.h"

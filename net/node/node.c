@@ -4,10 +4,12 @@
 #include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "core/machine/respond.h"
+#include "core/proto/release.h"
 #include "discovery/discovery.h"
 #include "gossip/swim.h"
 #include "net/node/access_gate.h"
 #include "net/node/credential_server.h"
+#include "net/node/director_release.h"
 #include "net/node/dispatch.h"
 #include "net/node/file_transfer.h"
 #include "net/node/generation_check.h"
@@ -142,10 +144,6 @@ static void route_response(struct node *n, const struct event *event)
 
 	if (leave_check_take_response(n, event) || member_search_take_response(n, event))
 		return;
-	if (event->frame.request_id == DIRECTOR_REQUEST_ID) {
-		step_component(n, COMPONENT_DIRECTOR, event);
-		return;
-	}
 	if (credential_manager_owns_response(n, event)) {
 		step_component(n, COMPONENT_CREDENTIALS, event);
 		return;
@@ -199,13 +197,15 @@ static void route_frame(struct node *n, const struct event *event)
 		step_component(n, COMPONENT_DIRECTOR, event);
 		break;
 	case FRAME_ANNOUNCE:
-		if (generation_check_director_frame(n, event)) {
+		if (director_release_allows_frame(n, event) &&
+		    generation_check_director_frame(n, event)) {
 			step_component(n, COMPONENT_WORKER, event);
 			describe_director_to_worker(n, event->frame.peer.id);
 		}
 		break;
 	case FRAME_ATTACH_RESPONSE:
-		if (generation_check_director_frame(n, event))
+		if (director_release_allows_frame(n, event) &&
+		    generation_check_director_frame(n, event))
 			step_component(n, COMPONENT_WORKER, event);
 		break;
 	case FRAME_ASSIGNMENT:
@@ -327,8 +327,11 @@ static void route_notification(struct node *n, const struct event *event)
 		step_component(n, COMPONENT_DISCOVERY, event);
 		step_component(n, COMPONENT_STORE, event);
 		step_component(n, COMPONENT_DIRECTOR, event);
-		step_component(n, COMPONENT_WORKER, event);
+		if (!release_is_too_old(event->notification.member.info->version))
+			step_component(n, COMPONENT_WORKER, event);
 		step_component(n, COMPONENT_LIFECYCLE, event);
+		if (id_equal(event->notification.member.info->id, n->lifecycle.leader))
+			director_release_check_leader(n);
 		break;
 	case NOTIFY_USER_EVENT:
 	case NOTIFY_QUERY_RESPONSE:
@@ -340,6 +343,7 @@ static void route_notification(struct node *n, const struct event *event)
 		step_component(n, COMPONENT_LIFECYCLE, event);
 		step_component(n, COMPONENT_DIRECTOR, event);
 		step_component(n, COMPONENT_WORKER, event);
+		director_release_check_leader(n);
 		break;
 	case NOTIFY_COMMIT:
 	case NOTIFY_FENCE:

@@ -133,7 +133,7 @@ static void fill_hello(void *context, struct hello *out)
 
 	generation_check_fill_hello(n, out);
 	out->boot = n->info.boot;
-	/* Releases before 0.3 drop all frames from a peer that has neither of their roles. */
+	/* The handshake has no role for member-only nodes. */
 	out->roles = node_is_member_only(n) ? ROLE_WORKER : n->info.roles;
 	out->port = n->info.addr.port;
 	memcpy(out->name, n->info.name, sizeof(out->name));
@@ -336,7 +336,6 @@ static void open_director(struct node *n, const struct node_options *options)
 			   "max_state_level keeps the state from rising above level %u, but never "
 			   "lowers it; `witan status -o wide` shows the level",
 			   settings->max_state_level);
-	config_fingerprint(settings, config.fingerprint);
 	config_format_shared(settings, config.compat_settings);
 	n->lifecycle.next_role_request_us = UINT64_MAX;
 	role_monitor_init(&n->lifecycle.role, settings->confirm_after_s * 1000, options->now_us);

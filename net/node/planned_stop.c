@@ -39,22 +39,19 @@ bool planned_stop_is_needed(const struct node *n)
 	return !store.quorum.lost && find_voter(&store, n->identity->id);
 }
 
-bool planned_stop_send_request(struct node *n)
+void planned_stop_send_request(struct node *n)
 {
 	const struct node_info *info = swim_node_info(n->views[VIEW_ALL], n->lifecycle.leader);
 	struct id others[STORE_REPLICAS_MAX];
 	uint32_t count = 0;
 
 	if (!info)
-		return true;
-	if (!node_version_extends_leases(info->version))
-		return false;
+		return;
 	for (uint32_t i = 0; i < STORE_REPLICAS_MAX; i++)
 		if (n->now_us < n->planned_stop.stopping[i].until_us)
 			others[count++] = n->planned_stop.stopping[i].node;
 	outbox_frame(n->effects, &(struct peer){.id = info->id, .addr = info->addr}, PURPOSE_RPC,
 		     FRAME_STOP_REQUEST, 0, bytes_of(others, count * sizeof(*others)));
-	return true;
 }
 
 static void mark_stopping(struct node *n, struct id node)

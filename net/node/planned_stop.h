@@ -29,7 +29,7 @@ struct planned_stop {
 
 /* Whether this node's stop could cost running jobs their director. */
 bool planned_stop_is_needed(const struct node *n);
-/* Does nothing while no director is known. Returns false if the director is too old to answer. */
-bool planned_stop_send_request(struct node *n);
+/* Does nothing while no director is known. */
+void planned_stop_send_request(struct node *n);
 /* Emits to n->effects. */
 void planned_stop_handle_request(struct node *n, const struct event *event);

@@ -32,7 +32,7 @@ struct received_report {
 
 CODEC(problem_report, FIELD_BOOL(is_director), FIELD_BIN(listing, FRAME_MAX),
       FIELD_BIN(reporters, WORKER_TABLE_MAX * sizeof(struct id)),
-      FIELDS_IF_SET(FIELD_BIN(listing_since_0_6, FRAME_MAX)));
+      FIELDS_IF_SET(FIELD_BIN(second_listing, FRAME_MAX)));
 
 static void received_report_fini(struct received_report *report)
 {
@@ -82,7 +82,7 @@ static void send_report(struct node *n, struct id scheduler, struct bytes body)
 	const enum link_purpose purpose =
 		links_is_connected(n->links, scheduler) ? PURPOSE_RPC : PURPOSE_GOSSIP;
 
-	if (node_version_reports_problems(info->version) && outbox_has_space(n->effects))
+	if (outbox_has_space(n->effects))
 		outbox_frame(n->effects, &(struct peer){.id = scheduler, .addr = info->addr},
 			     purpose, FRAME_PROBLEMS, 0, body);
 }
@@ -105,17 +105,14 @@ static void send_if_due(struct node *n, const struct problem_list *shared)
 	struct problem_report report = {.is_director = n->lifecycle.is_director};
 	struct recipients to = {.self = n->identity->id};
 	AUTO_BUFFER listing = BUFFER_INIT(FRAME_MAX);
-	AUTO_BUFFER listing_since_0_6 = BUFFER_INIT(FRAME_MAX);
 	AUTO_BUFFER reporters = BUFFER_INIT(FRAME_MAX);
 
 	if (shared->count == 0 && !report.is_director && !reports->sent_problems)
 		return;
-	must_ok(problem_list_encode_part(shared, false, &listing));
-	must_ok(problem_list_encode_part(shared, true, &listing_since_0_6));
+	must_ok(problem_list_encode(shared, &listing));
 	if (report.is_director)
 		append_reporters(n, &reporters);
 	report.listing = buffer_bytes(&listing);
-	report.listing_since_0_6 = buffer_bytes(&listing_since_0_6);
 	report.reporters = buffer_bytes(&reporters);
 	swim_for_each(n->views[VIEW_ALL], add_scheduler, &to);
 	const struct bytes body = OUTBOX_ENCODE(n->effects, problem_report_encode, &report);
@@ -211,12 +208,12 @@ void problem_reports_handle_frame(struct node *n, const struct event *event)
 		reports->count < WORKERS_MAX || has_report(reports, event->frame.peer.id);
 
 	if (sender == PROBLEM_SENDER_WORKER &&
-	    (report.listing.len + report.listing_since_0_6.len > WORKER_REPORT_MAX || !has_room))
+	    (report.listing.len + report.second_listing.len > WORKER_REPORT_MAX || !has_room))
 		return;
 	if (problem_list_decode(report.listing, &reported) != OK)
 		return;
-	if (report.listing_since_0_6.len > 0 &&
-	    problem_list_decode(report.listing_since_0_6, &reported) != OK)
+	if (report.second_listing.len > 0 &&
+	    problem_list_decode(report.second_listing, &reported) != OK)
 		return;
 	problem_list_finish(&reported);
 	problem_access_accept(&reported, sender, &accepted);

@@ -18,7 +18,8 @@ struct problem_report {
 	bool is_director;
 	struct bytes listing;   /* see sched/api/problem_listing.h */
 	struct bytes reporters; /* from the director: the ids of the nodes that have problems */
-	struct bytes listing_since_0_6; /* the kinds that `listing` leaves out */
+	/* UPGRADE_FROM(0.6.0): its nodes send some kinds of problem here. */
+	struct bytes second_listing;
 };
 
 MUST_USE enum err problem_report_encode(const struct problem_report *report, struct buffer *out);

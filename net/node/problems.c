@@ -149,9 +149,6 @@ void node_problems_handle_request(struct node *n, const struct event *event,
 		problem_access_restrict(&list, &restricted);
 	const struct problem_list *shown = event->frame.worker_only ? &restricted : &list;
 
-	if (bytes_equal(request->arguments, PROBLEMS_OF_ALL_KINDS))
-		must_ok(problem_list_encode(shown, &body));
-	else
-		must_ok(problem_list_encode_part(shown, false, &body));
+	must_ok(problem_list_encode(shown, &body));
 	router_respond(event, EXIT_OK, buffer_bytes(&body), NULL, n->effects);
 }

@@ -10,8 +10,7 @@
  *
  * A local client's ROUTE_NODE request goes through another member if the link to its node is down.
  * Those that only read are sent again if they were in flight. That member forwards directly,
- * as every release does, so the path has two hops. Other methods that name a node are not relayed,
- * because an older member might answer them itself.
+ * so the path has two hops. Other methods that name a node are not relayed.
  *
  * Invariant: every request that the router takes gets exactly one response, unless the caller has
  * disconnected. */

@@ -40,7 +40,7 @@ struct hello {
 	struct addr director_addr;
 
 	struct addr source; /* from the responder: where the connection came from, or none */
-	char name[NAME_MAX_LEN + 1]; /* for the log; empty from clients, and before 0.5.0 */
+	char name[NAME_MAX_LEN + 1]; /* for the log; empty from clients */
 };
 
 MUST_USE enum err hello_encode(const struct hello *hello, struct buffer *out);

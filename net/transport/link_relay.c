@@ -73,8 +73,7 @@ struct relayed_link links_relayed(const struct links *l)
 	return (struct relayed_link){{link->peer, link->addr, link->conn}, link->relay};
 }
 
-/* An older release takes the request for a gossip link, and names no director. Port 0 keeps the
- * director from taking the relay's address for ours. */
+/* Port 0 keeps the director from taking the relay's address for ours. */
 void link_relay_adjust_hello(const struct link *link, struct hello *hello)
 {
 	hello->purpose = link->route == LINK_TO_RELAY ? PURPOSE_GOSSIP : PURPOSE_RPC;

@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "core/base/clock_step.h"
-#include "core/proto/rpc.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/admission.h"
 #include "sched/director/control/jobs/job_watch.h"
@@ -20,9 +19,7 @@
 #include "sched/director/control/workers/announce.h"
 #include "sched/director/control/workers/group_records.h"
 #include "sched/director/control/workers/reboots.h"
-#include "sched/director/control/workers/scheduler_records.h"
 #include "sched/director/control/workers/windows.h"
-#include "sched/director/control/workers/worker_admin.h"
 #include "sched/director/control/workers/worker_registry.h"
 #include "sched/director/leadership.h"
 #include "sched/director/model/audit.h"
@@ -30,28 +27,17 @@
 #include "sched/job/records/codec.h"
 #include "sched/job/records/state_key.h"
 
-/* EXIT_CONFIG keeps systemd from restarting a program that cannot read the state. */
-static void exit_unsupported(struct director *d, const char *reason)
-{
-	outbox_log(d->outbox, LOG_LEVEL_ERROR, "%s", reason);
-	leadership_stop(d, "the state is too new");
-	d->state_unsupported = true;
-	outbox_exit(d->outbox, EXIT_CONFIG);
-}
-
 static void apply_schema_version(struct director *d, uint32_t version)
 {
 	char reason[200];
 
 	if (schema_version_check(version, schema_upgrade_supported(d), reason) != OK) {
-		exit_unsupported(d, reason);
+		leadership_exit(d, reason);
 		return;
 	}
-	if (version > schema_upgrade_committed(d) && d->serving) {
+	if (version > schema_upgrade_committed(d) && d->serving)
 		outbox_log(d->outbox, LOG_LEVEL_INFO, "state schema upgraded: level=%u from=%u",
 			   version, schema_upgrade_committed(d));
-		result_retention_level_raised(d, schema_upgrade_committed(d), version);
-	}
 	schema_upgrade_set_committed(d, version);
 }
 
@@ -60,7 +46,7 @@ static void exit_unknown_key(struct director *d, struct bytes key)
 	char reason[200];
 
 	schema_version_unknown_key_error(key, reason);
-	exit_unsupported(d, reason);
+	leadership_exit(d, reason);
 }
 
 void apply_snapshot(struct director *d)
@@ -179,8 +165,6 @@ void apply_batch(struct director *d, const struct notification *notification)
 		case STATE_SCHEMA_VERSION:
 			apply_schema_version(d, deleted ? SCHEMA_INITIAL
 							: schema_version_decode(value));
-			if (scheduler_records_were_enabled(d))
-				worker_admin_check_now(d); /* schedulers may get records now */
 			break;
 		case STATE_ROLE:
 		case STATE_HELD:

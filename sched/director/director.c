@@ -70,7 +70,7 @@ struct director *director_open(const struct director_config *config, const struc
 	must(!id_is_none(config->self));
 	d->config = with_defaults(*config);
 	d->map = map;
-	worker_table_init(&d->workers, config->fingerprint);
+	worker_table_init(&d->workers);
 	d->workers.map = map;
 	d->workers.schedulers_only = config->schedulers_only;
 	job_index_init(&d->jobs, &d->workers);
@@ -78,7 +78,6 @@ struct director *director_open(const struct director_config *config, const struc
 	pending_submits_init(&d->pending_submits);
 	next_runs_init(&d->next_runs);
 	buffer_init(&d->scratch.record, JOB_RECORD_MAX);
-	buffer_init(&d->scratch.command, FRAME_MAX);
 	buffer_init(&d->scratch.env, FRAME_MAX);
 	buffer_init(&d->scratch.step_results, STEP_RESULTS_SIZE_MAX);
 	buffer_init(&d->scratch.parallel_steps, PARALLEL_STEPS_SIZE_MAX);
@@ -99,7 +98,6 @@ void director_close(struct director *d)
 	job_index_fini(&d->jobs);
 	worker_table_fini(&d->workers);
 	buffer_fini(&d->scratch.record);
-	buffer_fini(&d->scratch.command);
 	buffer_fini(&d->scratch.env);
 	buffer_fini(&d->scratch.step_results);
 	buffer_fini(&d->scratch.parallel_steps);
@@ -178,8 +176,6 @@ static void handle_frame(struct director *d, const struct event *event)
 		reports_handle(d, &event->frame.peer, event->frame.body);
 	else if (event->frame.type == FRAME_MOVE_REQUEST)
 		result_moves_handle_request(d, event);
-	else if (event->frame.type == FRAME_RESPONSE)
-		result_moves_handle_response(d, event);
 	else if (event->frame.type == FRAME_RESULT_CHECKS)
 		result_retention_handle_checks(d, event);
 	else if (event->frame.type == FRAME_TIMEOUT_ANSWER)
@@ -306,18 +302,6 @@ bool director_next_calendar_entry(const struct director *d, struct director_cale
 		return false;
 	snprintf(entry->name, sizeof(entry->name), "%.*s", BYTES_ARG(name));
 	entry->has_failed = calendar_failures_has(d, entry->name);
-	return true;
-}
-
-bool director_workers_support(const struct director *d, uint32_t base, uint32_t wanted)
-{
-	for (uint32_t i = 0; i < d->workers.count; i++) {
-		const struct worker_entry *worker = d->workers.entries[i];
-
-		if (worker_entry_is_attached(worker) &&
-		    (worker->capabilities & (base | wanted)) == base)
-			return false;
-	}
 	return true;
 }
 

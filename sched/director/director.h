@@ -101,8 +101,7 @@ struct director_config {
 	uint64_t hold_timeout_s; /* how long the role is held after a stop; 0 for no limit */
 	bool preferred;          /* do not yield the role to another preferred scheduler */
 
-	/* The settings that workers must share, as a hash and as text. Zero or empty: no check. */
-	uint8_t fingerprint[16];
+	/* The settings that workers must share, as text. Empty: no check. */
 	char compat_settings[SHARED_SETTINGS_MAX];
 };
 
@@ -180,9 +179,6 @@ struct director_calendar_entry {
 /* Advance to the entry after `name`; start with an empty one. Returns false after the last. Also works
  * on a standby. */
 bool director_next_calendar_entry(const struct director *d, struct director_calendar_entry *entry);
-
-/* Whether every attached worker that has the capability `base` also has `wanted`. */
-bool director_workers_support(const struct director *d, uint32_t base, uint32_t wanted);
 
 /* Returns true with an upload that a job has found damaged, once for each report. */
 bool director_take_suspect_upload(struct director *d, struct blob_id *out);

@@ -2,6 +2,8 @@
 #include "sched/director/leadership.h"
 
 #include "core/base/must.h"
+#include "core/proto/release.h"
+#include "core/proto/rpc.h"
 #include "sched/director/commit.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/role/failover.h"
@@ -36,6 +38,14 @@ void leadership_stop(struct director *d, const char *reason)
 		   (unsigned long long)d->fence.epoch.term, reason);
 }
 
+void leadership_exit(struct director *d, const char *reason)
+{
+	outbox_log(d->outbox, LOG_LEVEL_ERROR, "%s", reason);
+	leadership_stop(d, "the state is unsupported");
+	d->state_unsupported = true;
+	outbox_exit(d->outbox, EXIT_CONFIG);
+}
+
 void leadership_handle_change(struct director *d, const struct notification *notification)
 {
 	bool should_serve = notification->leader.is_self && notification->leader.serving;
@@ -48,6 +58,18 @@ void leadership_handle_change(struct director *d, const struct notification *not
 		return;
 	leadership_stop(d, should_serve ? "the epoch changed" : "no longer the leader");
 	failover_handle_leader(d, notification);
-	if (should_serve)
+	if (!should_serve)
+		return;
+	switch (schema_upgrade_verdict(d)) {
+	case LEVEL_SERVE:
 		start_serving(d, notification);
+		break;
+	case LEVEL_WAIT: /* the store notifies again when it knows their versions */
+		break;
+	case LEVEL_HELD_TOO_LOW:
+		leadership_exit(d,
+				"not directing: a running voter is older than " RELEASE_OLDEST_PEER
+				", or its max_state_level holds the level; " UPGRADE_REMEDY);
+		break;
+	}
 }

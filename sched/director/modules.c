@@ -86,19 +86,21 @@ static const struct director_module commit_pauses_module = {
 	.deadline_us = txn_deadline_us,
 };
 
-static void upgrade_schema(struct director *d)
+/* The first level of a new cluster is no upgrade. */
+static void audit_upgrade(struct director *d, struct staged_upgrade upgrade)
 {
-	const uint32_t from = schema_upgrade_committed(d);
-	const struct staged_upgrade upgrade = schema_upgrade_turn(d);
 	char text[AUDIT_TEXT_MAX];
 
-	if (upgrade.batch && from < SCHEMA_SERVED && upgrade.version >= SCHEMA_SERVED)
-		lease_history_begin(d, upgrade.batch);
-	/* A new cluster starts at SCHEMA_INITIAL, and its first rise is no upgrade. */
-	if (!upgrade.batch || from == SCHEMA_INITIAL)
+	if (!upgrade.batch || kv_count(d->map) == 0)
 		return;
-	snprintf(text, sizeof(text), "state level %u to %u", from, upgrade.version);
+	snprintf(text, sizeof(text), "state level %u to %u", schema_upgrade_committed(d),
+		 upgrade.version);
 	txn_audit(d, upgrade.batch, &(struct reply_target){0}, "upgrade", text);
+}
+
+static void upgrade_schema(struct director *d)
+{
+	audit_upgrade(d, schema_upgrade_turn(d));
 }
 
 static const struct director_module audited_upgrade_module = {.turn = upgrade_schema};
@@ -162,8 +164,6 @@ static const struct row {
 	{&event_log_module, TURN_SCHEDULING, 190},
 	{&accounting_module, TURN_SCHEDULING, 70},
 	{&access_records_module, TURN_SCHEDULING, NO_RANK},
-	/* Before the level can rise. */
-	{&job_numbers_module, TURN_SCHEDULING, 180},
 	{&audited_upgrade_module, TURN_SCHEDULING, NO_RANK},
 	/* After access_records, whose staged changes it reads. */
 	{&limit_records_module, TURN_SCHEDULING, 240},
@@ -193,6 +193,7 @@ static const struct row {
 	{&given_back_module, TURN_NEVER, 100},
 	{&reports_module, TURN_NEVER, 110},
 	{&timeout_changes_module, TURN_NEVER, 150},
+	{&job_numbers_module, TURN_NEVER, 180},
 	{&attach_module, TURN_NEVER, 210},
 	{&leases_module, TURN_NEVER, 220},
 	{&lease_history_module, TURN_NEVER, 225},
@@ -284,9 +285,12 @@ void modules_load(struct director *d)
 
 void modules_start(struct director *d)
 {
+	const struct staged_upgrade upgrade = schema_upgrade_to_oldest(d);
+
 	for (const struct row *row = next_by_rank(NULL); row; row = next_by_rank(row))
 		if (row->module->start)
 			row->module->start(d);
+	audit_upgrade(d, upgrade);
 }
 
 void modules_stop(struct director *d)

@@ -6,7 +6,6 @@
 #include "core/base/limits.h"
 #include "core/base/must.h"
 #include "core/base/pack.h"
-#include "sched/state/schema_version.h"
 
 #define MAGIC "witanbak"
 
@@ -66,14 +65,6 @@ void backup_write_record(struct backup_cipher *cipher, struct bytes plain, struc
 	memcpy(cipher->nonce, nonce, BACKUP_NONCE_LEN);
 }
 
-static uint32_t version_of(const struct backup_origin *origin, const struct kv *rows)
-{
-	if (!origin->has_files)
-		return VERSION;
-	return schema_version_read(rows) < SCHEMA_PACK_HEADS ? VERSION_WITH_FILES
-							     : VERSION_WITH_HEADS;
-}
-
 void backup_write_header(struct backup_cipher *cipher, const struct backup_origin *origin,
 			 const struct kv *rows, struct buffer *out)
 {
@@ -81,7 +72,7 @@ void backup_write_header(struct backup_cipher *cipher, const struct backup_origi
 	AUTO_BUFFER plain = BUFFER_INIT(PLAIN_MAX);
 
 	memcpy(header, BYTES(MAGIC).data, VERSION_AT);
-	put_u32(header + VERSION_AT, version_of(origin, rows));
+	put_u32(header + VERSION_AT, origin->has_files ? VERSION_WITH_HEADS : VERSION);
 	derive(cipher, SUBKEY_FINGERPRINT, header + FINGERPRINT_AT, HASH_LEN);
 	crypto_generichash(header + CHECKSUM_AT, HASH_LEN, header, CHECKSUM_AT, NULL, 0);
 

@@ -6,10 +6,10 @@
  *     first record   [store, generation number, generation id, wall_us, row count]
  *     the others     key, value, key, value, ... as bins, until the row count is reached
  *
- * Version 2 has files, and is otherwise the same. Their records follow the rows, under the file key:
+ * Version 3 has files, and is otherwise the same. Their records follow the rows, under the file key:
  * for each file a record with its name and records with its content, and at the end an empty one.
  * The file key is derived from the last row's nonce, so the client that gets it can read nothing else.
- * Version 3 is the same, but may have packs with heads, which an older reader would report as damage.
+ * Version 2 is read like version 3. It is no longer written.
  *
  * The keys are derived from credentials_stable_secret(), so key rotation does not affect them.
  * A record's associated data is the previous nonce, and

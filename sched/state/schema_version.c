@@ -6,6 +6,9 @@
 
 #include "core/base/must.h"
 #include "core/base/pack.h"
+#include "core/proto/release.h"
+
+_Static_assert(SCHEMA_OLDEST == RELEASE_OLDEST_LEVEL, "the settings are checked against it");
 
 void schema_version_init(struct schema_version *schema, uint32_t supported)
 {
@@ -19,14 +22,8 @@ const char *schema_version_release(uint32_t version)
 
 	_Static_assert(sizeof(releases) / sizeof(*releases) == SCHEMA_LATEST + 1,
 		       "every version needs a release");
-	must(version >= SCHEMA_INITIAL && version <= SCHEMA_LATEST);
+	must(version >= SCHEMA_OLDEST && version <= SCHEMA_LATEST);
 	return releases[version];
-}
-
-uint32_t schema_version_for_workers(uint32_t version)
-{
-	/* A job that uses a later feature is placed by the worker's capability bits. */
-	return version < SCHEMA_ARRAYS ? version : SCHEMA_ARRAYS;
 }
 
 struct bytes schema_version_key(void)

@@ -453,24 +453,31 @@ static uint64_t submit(struct cluster *c, struct cluster_node *node, enum notifi
 	return token;
 }
 
-uint64_t cluster_commit(struct cluster *c, struct cluster_node *node, const char *key, size_t size)
+uint64_t cluster_put(struct cluster *c, struct cluster_node *node, struct bytes key,
+		     struct bytes value)
 {
-	static uint8_t value[BATCH_MAX + 1];
 	struct buffer batch;
 	struct pack p;
 
-	must(size <= sizeof(value));
-	memset(value, 'S', size);
 	buffer_init(&batch, FRAME_MAX);
 	pack_init(&p, &batch);
 	pack_array(&p, 2);
 	pack_u64(&p, c->last_token + 1);
 	pack_array(&p, 2);
-	pack_bin(&p, bytes_str(key));
-	pack_bin(&p, bytes_of(value, size));
+	pack_bin(&p, key);
+	pack_bin(&p, value);
 	uint64_t token = submit(c, node, NOTIFY_COMMIT, buffer_bytes(&batch));
 	buffer_fini(&batch);
 	return token;
+}
+
+uint64_t cluster_commit(struct cluster *c, struct cluster_node *node, const char *key, size_t size)
+{
+	static uint8_t value[BATCH_MAX + 1];
+
+	must(size <= sizeof(value));
+	memset(value, 'S', size);
+	return cluster_put(c, node, bytes_str(key), bytes_of(value, size));
 }
 
 uint64_t cluster_fence(struct cluster *c, struct cluster_node *node)

@@ -69,7 +69,10 @@ struct cluster_node *cluster_await_director(struct cluster *c, const struct clus
 struct cluster_node *cluster_next(struct cluster *c, const struct cluster_node *node);
 
 void cluster_notify(struct cluster *c, struct cluster_node *node, struct notification notification);
-/* These return a token. The batch sets `key` to `size` bytes of the letter S. */
+/* These return a token. */
+uint64_t cluster_put(struct cluster *c, struct cluster_node *node, struct bytes key,
+		     struct bytes value);
+/* The batch sets `key` to `size` bytes of the letter S. */
 uint64_t cluster_commit(struct cluster *c, struct cluster_node *node, const char *key, size_t size);
 uint64_t cluster_fence(struct cluster *c, struct cluster_node *node);
 enum err cluster_await(struct cluster *c, uint64_t token);

@@ -424,13 +424,7 @@ void keeper_effect(struct sim *s, struct host *h, const struct effect *e)
 	if (!w->keeper) {
 		struct keeper_config c = {.now_us = host_now_us(s, h) + BIRTH_US,
 					  .cgroup = "",
-					  .starts_early = true,
-					  .capabilities = EXEC_CAP_FILES | EXEC_CAP_UPLOAD_PARTS |
-							  EXEC_CAP_PACK_HEADS | EXEC_CAP_INPUTS |
-							  EXEC_CAP_CHECKPOINTS |
-							  EXEC_CAP_EXACT_PATHS | EXEC_CAP_MEMORY |
-							  EXEC_CAP_CPU | EXEC_CAP_SECRETS |
-							  EXEC_CAP_LEASE_TERMS};
+					  .capabilities = EXEC_CAPS_ALWAYS | EXEC_CAPS_WITH_FILES | EXEC_CAP_MEMORY | EXEC_CAP_CPU};
 		w->keeper = keeper_open(&c);
 		w->life++;
 		w->wake_at = UINT64_MAX;

@@ -126,8 +126,7 @@ enum err __wrap_job_encode(const struct job *message, struct buffer *out)
 	const bool explains_inputs =
 		copy.state == JOB_PENDING && copy.end_reason == END_REASON_OTHER;
 
-	/* Below SCHEMA_END_REASONS, the text is all that a record has. */
-	if (copy.stores_reasons && !explains_inputs)
+	if (!explains_inputs)
 		scramble(copy.reason);
 	return __real_job_encode(&copy, out);
 }

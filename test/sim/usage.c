@@ -11,7 +11,6 @@
 #include "sched/job/records/codec.h"
 #include "sched/job/records/state_key.h"
 #include "sched/state/batch.h"
-#include "sched/state/schema_version.h"
 #include "test/sim/reservations.h"
 
 #define INVARIANT "10: usage is the sum over attempts"
@@ -258,6 +257,5 @@ void usage_check_batch(struct sim *s, const struct kv *map, struct bytes batch,
 			expect_job(s, &expected, &before, &after, process_of);
 		}
 	}
-	if (schema_version_read(map) >= SCHEMA_USAGE)
-		compare(s, &expected, &removed, &added);
+	compare(s, &expected, &removed, &added);
 }

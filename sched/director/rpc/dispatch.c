@@ -126,10 +126,7 @@ static void refuse_below_level(struct director *d, const struct rpc_method_info 
 		 "this request needs every node to run %s or later; `witan members -o wide` "
 		 "has their versions" HELD_LEVEL_HINT,
 		 schema_version_release(method->level));
-	if (method->level_code != EXIT_OK)
-		reply_refuse(d, reply, method->level_code, reason);
-	else
-		reply_conflict(d, reply, reason);
+	reply_conflict(d, reply, reason);
 }
 
 void rpc_dispatch_request(struct director *d, const struct event *event)

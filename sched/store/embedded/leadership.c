@@ -1,6 +1,8 @@
 /* Derives the director and its status from the Raft state, and reports changes. */
 #include "sched/store/embedded/leadership.h"
 
+#include <sys/param.h>
+
 #include "sched/store/embedded/internal.h"
 
 /* A failover takes about a second, so a shorter gap is not worth a warning. */
@@ -63,6 +65,30 @@ static uint32_t common_schema_version(const struct embedded_store *s)
 			min = known->schema_version;
 	}
 	return min;
+}
+
+/* The same for state below SCHEMA_OLDEST, which rises that far without the members that are absent.
+ * A member that responds to the leader will answer its hello too. */
+static uint32_t live_schema_version(const struct embedded_store *s)
+{
+	uint32_t min = SCHEMA_OLDEST;
+
+	for (uint32_t i = 0; i < s->raft.voters.count; i++) {
+		const struct raft_member *member = &s->raft.voters.members[i];
+		const struct known_node *known =
+			known_nodes_find_const(&s->known_nodes, member->node);
+
+		if (!id_equal(member->node, s->cfg.self) &&
+		    raft_is_responsive(&s->raft, member->voter))
+			min = known == NULL ? 0 : MIN(min, known->schema_version);
+	}
+	return min;
+}
+
+static uint32_t allowed_schema_version(const struct embedded_store *s)
+{
+	return schema_version_read(s->kv) < SCHEMA_OLDEST ? live_schema_version(s)
+							  : common_schema_version(s);
 }
 
 /* Tell the director which recovery started the current generation, if any did. */
@@ -149,7 +175,7 @@ void leadership_notify(struct embedded_store *s, struct outbox *outbox)
 	notification.leader.is_self = raft_is_leader(&s->raft) && embedded_is_scheduler(s);
 	notification.leader.serving = embedded_is_serving(s);
 	notification.leader.schema_version =
-		notification.leader.serving ? common_schema_version(s) : 0;
+		notification.leader.serving ? allowed_schema_version(s) : 0;
 	notification.leader.split_brain = s->wal.rival.number > 0;
 	notification.leader.previous_contact_us = s->leadership.lost_us;
 	if (s->leadership.notified && same_leadership(&notification, &s->leadership.last))

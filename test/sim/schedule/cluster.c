@@ -173,7 +173,8 @@ static void attach(struct cluster *c, uint32_t worker)
 					 .slots = capacity[SLOTS],
 					 .capacity.cpu_percent = UINT64_C(100) * capacity[CORES],
 					 .capacity.memory = (uint64_t)capacity[MEMORY_GIB] << 30,
-					 .capabilities = EXEC_CAPS_BASIC,
+					 .capabilities = EXEC_CAPS_ALWAYS | EXEC_CAP_MEMORY |
+							 EXEC_CAP_CPU | EXEC_CAP_PROCESSES,
 					 .complete = true,
 					 .schema_version = SCHEMA_LATEST};
 

@@ -2,6 +2,8 @@
  * one. */
 #include "sched/director/control/role/schema_upgrade.h"
 
+#include <sys/param.h>
+
 #include "core/base/minmax.h"
 #include "sched/director/control/context.h"
 
@@ -36,7 +38,7 @@ bool schema_upgrade_reached(const struct director *d, uint32_t version)
 void schema_upgrade_set_committed(struct director *d, uint32_t version)
 {
 	d->schema_upgrade->version.committed = version;
-	d->workers.schema_version = schema_version_for_workers(version);
+	d->workers.schema_version = MAX(version, SCHEMA_OLDEST);
 }
 
 void schema_upgrade_set_announced(struct director *d, uint32_t version)
@@ -67,21 +69,51 @@ bool schema_upgrade_is_under_way(const struct director *d)
 	       worker_table_supports_schema(&d->workers, version->committed + 1, false);
 }
 
-struct staged_upgrade schema_upgrade_turn(struct director *d)
+enum level_verdict schema_upgrade_verdict(const struct director *d)
 {
-	uint32_t target = schema_version_upgrade_target(&d->schema_upgrade->version);
+	const struct schema_version *version = &d->schema_upgrade->version;
 
+	if (version->committed >= SCHEMA_OLDEST || kv_count(d->map) == 0 ||
+	    version->announced >= SCHEMA_OLDEST)
+		return LEVEL_SERVE;
+	return version->announced == 0 ? LEVEL_WAIT : LEVEL_HELD_TOO_LOW;
+}
+
+/* Returns the committed version if there is no higher one to stage. */
+static uint32_t next_version(const struct director *d)
+{
+	const struct schema_version *version = &d->schema_upgrade->version;
+	uint32_t target = schema_version_upgrade_target(version);
+
+	if (version->committed < SCHEMA_OLDEST && version->upgrade_token == 0)
+		return SCHEMA_OLDEST;
 	/* An older worker that attaches after the wait may get no jobs until it is upgraded. */
-	while (!schema_upgrade_reached(d, target) &&
+	while (target > version->committed &&
 	       !worker_table_supports_schema(&d->workers, target, awaits_reports(d)))
 		target--;
-	if (schema_upgrade_reached(d, target))
+	return MAX(target, version->committed);
+}
+
+static struct staged_upgrade stage(struct director *d, uint32_t version)
+{
+	if (version <= d->schema_upgrade->version.committed)
 		return (struct staged_upgrade){0};
 	struct pending_batch *batch = pending_batches_current(&d->batches);
+
 	pending_batch_put(&d->batches, batch, schema_version_key(),
-			  ENCODE_RECORD(d, schema_version_encode, target));
+			  ENCODE_RECORD(d, schema_version_encode, version));
 	d->schema_upgrade->version.upgrade_token = batch->token;
-	return (struct staged_upgrade){.batch = batch, .version = target};
+	return (struct staged_upgrade){.batch = batch, .version = version};
+}
+
+struct staged_upgrade schema_upgrade_to_oldest(struct director *d)
+{
+	return stage(d, SCHEMA_OLDEST);
+}
+
+struct staged_upgrade schema_upgrade_turn(struct director *d)
+{
+	return stage(d, next_version(d));
 }
 
 static void schema_upgrade_batch_done(struct director *d, uint64_t token)

@@ -30,11 +30,23 @@ void schema_upgrade_set_announced(struct director *d, uint32_t version);
  * for seconds at most, even if the upgrade cannot be committed. */
 bool schema_upgrade_is_under_way(const struct director *d);
 
+enum level_verdict {
+	LEVEL_SERVE,
+	LEVEL_WAIT,         /* for the versions of the live voters */
+	LEVEL_HELD_TOO_LOW, /* a live node supports or allows only a version below SCHEMA_OLDEST */
+};
+
+/* Whether a leader may serve. On state below SCHEMA_OLDEST its first batch raises the version, which
+ * would stop a live node that cannot follow. A new cluster has no state to protect. */
+enum level_verdict schema_upgrade_verdict(const struct director *d);
+
 struct staged_upgrade {
 	struct pending_batch *batch; /* NULL if there is none */
 	uint32_t version;
 };
 
+/* Stage the rise to SCHEMA_OLDEST, if the state is older. Call before anything else is staged. */
+struct staged_upgrade schema_upgrade_to_oldest(struct director *d);
 /* Stage an upgrade if the schedulers and workers allow one. */
 struct staged_upgrade schema_upgrade_turn(struct director *d);
 

@@ -97,9 +97,9 @@ static inline void run_for(uint64_t duration_us)
 	}
 }
 
-/* The initial state is NULL, or points to the schema version that the node supports. */
 static inline int start_scheduler(void **state)
 {
+	(void)state;
 	const uint8_t seed[32] = {1};
 	const uint32_t uids[] = {root.uid, helper.uid, local_user.uid};
 	const struct disk_reader disk = {.read = read_founder, .list = list_nothing};
@@ -112,7 +112,6 @@ static inline int start_scheduler(void **state)
 		.now_us = SECOND_US,
 		.root = "/data",
 		.addr = addr_v4(127, 0, 0, 1, 8081),
-		.schema_version = *state ? *(const uint32_t *)*state : 0,
 	};
 	char error[200];
 

@@ -294,17 +294,8 @@ static void invalid_arguments_are_usage_errors(void **state)
 	}
 }
 
-static void nothing_is_stored_before_the_schema_upgrade(void **state)
-{
-	(void)state;
-	assert_ok(call(&root, RPC_TOKENS));
-	assert_int_equal(ACCESS(&root, RPC_TOKEN_CREATE, .name = "ci", .role = ACCESS_ADMIN).code,
-			 EXIT_NO_DIRECTOR);
-}
-
 int main(void)
 {
-	uint32_t old_schema = 3;
 	const struct CMUnitTest tests[] = {
 		SCHEDULER_TEST(every_method_is_checked_for_every_role),
 		SCHEDULER_TEST(every_method_refuses_invalid_tokens),
@@ -316,9 +307,6 @@ int main(void)
 		SCHEDULER_TEST(logins_replace_the_oldest_sessions),
 		SCHEDULER_TEST(own_password_needs_a_recent_login),
 		SCHEDULER_TEST(invalid_arguments_are_usage_errors),
-		cmocka_unit_test_prestate_setup_teardown(
-			nothing_is_stored_before_the_schema_upgrade, start_scheduler,
-			stop_scheduler, &old_schema),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

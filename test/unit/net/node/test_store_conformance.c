@@ -188,25 +188,54 @@ static void release_is_answered_once_even_when_isolated(void **state)
 	}
 }
 
+static void commit_oldest_level(struct cluster *c, struct cluster_node *director)
+{
+	AUTO_BUFFER row = BUFFER_INIT(16);
+
+	assert_int_equal(schema_version_encode(SCHEMA_OLDEST, &row), OK);
+	const uint64_t token = cluster_put(c, director, schema_version_key(), buffer_bytes(&row));
+
+	assert_int_equal(cluster_await(c, token), OK);
+	cluster_run(c, 100);
+}
+
 static void schema_version_waits_for_a_stopped_old_scheduler(void **state)
 {
 	struct cluster *c = *state;
 
-	c->nodes[2].schema_version = SCHEMA_LATEST - 1;
-	cluster_churn(c, cluster_start_all(c), 1, 1);
+	c->nodes[0].schema_version = c->nodes[1].schema_version = SCHEMA_OLDEST + 1;
+	c->nodes[2].schema_version = SCHEMA_OLDEST;
+	commit_oldest_level(c, cluster_start_all(c));
 	assert_int_equal(cluster_await_director(c, NULL)->leader.leader.schema_version,
-			 SCHEMA_LATEST - 1);
+			 SCHEMA_OLDEST);
 	for (int i = 0; i < CLUSTER_NODES; i++)
 		cluster_kill(&c->nodes[i]);
 	cluster_start(c, &c->nodes[0]);
 	cluster_start(c, &c->nodes[1]);
 	cluster_run(c, 20000);
-	assert_true(cluster_await_director(c, NULL)->leader.leader.schema_version < SCHEMA_LATEST);
-	c->nodes[2].schema_version = SCHEMA_LATEST;
+	assert_true(cluster_await_director(c, NULL)->leader.leader.schema_version <= SCHEMA_OLDEST);
+	c->nodes[2].schema_version = SCHEMA_OLDEST + 1;
 	cluster_start(c, &c->nodes[2]);
 	cluster_run(c, 10000);
 	assert_int_equal(cluster_await_director(c, NULL)->leader.leader.schema_version,
-			 SCHEMA_LATEST);
+			 SCHEMA_OLDEST + 1);
+}
+
+static void state_below_the_oldest_level_waits_only_for_live_schedulers(void **state)
+{
+	struct cluster *c = *state;
+
+	c->nodes[2].schema_version = SCHEMA_OLDEST - 1;
+	cluster_churn(c, cluster_start_all(c), 1, 1);
+	assert_int_equal(cluster_await_director(c, NULL)->leader.leader.schema_version,
+			 SCHEMA_OLDEST - 1);
+	for (int i = 0; i < CLUSTER_NODES; i++)
+		cluster_kill(&c->nodes[i]);
+	cluster_start(c, &c->nodes[0]);
+	cluster_start(c, &c->nodes[1]);
+	cluster_run(c, 20000);
+	assert_int_equal(cluster_await_director(c, NULL)->leader.leader.schema_version,
+			 SCHEMA_OLDEST);
 }
 
 static void all_nodes_describe_the_same_store(void **state)
@@ -299,6 +328,7 @@ int main(void)
 		TEST(transfer_reaches_the_named_standby),
 		TEST(release_is_answered_once_even_when_isolated),
 		TEST(schema_version_waits_for_a_stopped_old_scheduler),
+		TEST(state_below_the_oldest_level_waits_only_for_live_schedulers),
 		TEST(all_nodes_describe_the_same_store),
 		TEST(guarantees_hold_through_100_director_faults),
 	};

@@ -3,8 +3,11 @@
 #include "sched/state/schema_version.h"
 #include "test/unit/sched/director_talk.h"
 
-static const char too_new[] = "the cluster's state is newer than this program: its level is 2, "
-			      "known here is 1; "
+/* Three successive levels. */
+enum { L1 = SCHEMA_OLDEST, L2, L3 };
+
+static const char too_new[] = "the cluster's state is newer than this program: its level is 10, "
+			      "known here is 9; "
 			      "install the version that the other schedulers run";
 
 static struct world *world_of(uint32_t first, uint32_t second)
@@ -86,7 +89,7 @@ static void a_state_newer_than_the_program_is_refused_with_a_sentence(void **sta
 	char why[200] = "";
 
 	(void)state;
-	assert_int_equal(schema_version_check(2, 1, why), ERR_VERSION);
+	assert_int_equal(schema_version_check(L2, L1, why), ERR_VERSION);
 	assert_string_equal(why, too_new);
 	assert_int_equal(schema_version_check(UINT32_MAX, 1, why), ERR_VERSION);
 	assert_int_equal(schema_version_check(2, 2, why), OK);
@@ -126,64 +129,64 @@ static void without_a_row_it_is_the_first(void **state)
 
 static void it_is_not_raised_before_everyone_has_announced_it(void **state)
 {
-	struct world *w = world_of(2, 2);
+	struct world *w = world_of(L2, L2);
 
 	(void)state;
 	announce(w, 0);
-	announce(w, 1);
+	announce(w, L1);
 	assert_int_equal(w->commits, 0);
-	assert_int_equal(schema_version_read(w->kv), 1);
-	announce(w, 2);
+	assert_int_equal(schema_version_read(w->kv), L1);
+	announce(w, L2);
 	assert_int_equal(w->commits, 1);
-	assert_int_equal(schema_version_read(w->kv), 2);
-	announce(w, 1); /* an older one came: the level stays, and that one stops */
-	announce(w, 2);
+	assert_int_equal(schema_version_read(w->kv), L2);
+	announce(w, L1); /* an older one came: the level stays, and that one stops */
+	announce(w, L2);
 	assert_int_equal(w->commits, 1);
-	assert_int_equal(schema_version_read(w->kv), 2);
+	assert_int_equal(schema_version_read(w->kv), L2);
 	world_close(w);
 }
 
 static void nobody_raises_it_above_what_he_knows_himself(void **state)
 {
-	struct world *w = world_of(2, 3);
+	struct world *w = world_of(L2, L3);
 
 	(void)state;
-	announce(w, 3);
-	assert_int_equal(schema_version_read(w->kv), 2);
+	announce(w, L3);
+	assert_int_equal(schema_version_read(w->kv), L2);
 	world_lead(w, 1);
-	announce(w, 3);
-	assert_int_equal(schema_version_read(w->kv), 3);
+	announce(w, L3);
+	assert_int_equal(schema_version_read(w->kv), L3);
 	world_close(w);
 }
 
 static void a_raise_of_unknown_outcome_is_tried_again(void **state)
 {
-	struct world *w = world_of(2, 2);
+	struct world *w = world_of(L2, L2);
 
 	(void)state;
 	w->store = STORE_FORGETS;
-	announce(w, 2);
-	assert_int_equal(schema_version_read(w->kv), 1);
+	announce(w, L2);
+	assert_int_equal(schema_version_read(w->kv), L1);
 	w->store = STORE_GOOD;
 	world_pass(w, 10 * SECOND);
-	assert_int_equal(schema_version_read(w->kv), 2);
+	assert_int_equal(schema_version_read(w->kv), L2);
 	world_close(w);
 }
 
 static void a_standby_that_meets_a_raised_level_stops_before_it_acts(void **state)
 {
-	struct world *w = world_of(2, 1);
+	struct world *w = world_of(L2, L1);
 	struct notification t = {.kind = NOTIFY_APPLIED, .batch = {.epoch = {1, 2}, .position = 1}};
 	char line[200];
 	struct buffer b;
 	int code = 0;
 
 	(void)state;
-	put_raised(1, &b);
+	put_raised(L1, &b);
 	t.batch.batch = buffer_bytes(&b);
 	assert_false(ends(w, &t, line, &code));
 	buffer_fini(&b);
-	put_raised(2, &b);
+	put_raised(L2, &b);
 	t.batch.batch = buffer_bytes(&b);
 	t.batch.position = 2;
 	assert_true(ends(w, &t, line, &code));
@@ -228,7 +231,7 @@ static void a_row_of_an_unknown_kind_is_found_among_the_others(void **state)
 
 static void a_standby_that_meets_an_unknown_kind_of_row_stops_and_names_it(void **state)
 {
-	struct world *w = world_of(1, 1);
+	struct world *w = world_of(L1, L1);
 	struct notification t = {.kind = NOTIFY_APPLIED, .batch = {.epoch = {1, 2}, .position = 1}};
 	char line[200];
 	struct batch b;
@@ -253,7 +256,7 @@ static void a_standby_that_meets_an_unknown_kind_of_row_stops_and_names_it(void 
 
 static void a_snapshot_of_a_newer_state_stops_it_too(void **state)
 {
-	struct world *w = world_of(2, 1);
+	struct world *w = world_of(L2, L1);
 	struct notification t = {.kind = NOTIFY_RESTORED, .batch = {.position = 5}};
 	char line[200];
 	int code = 0;
@@ -263,11 +266,11 @@ static void a_snapshot_of_a_newer_state_stops_it_too(void **state)
 	w->leader = 0;
 	director_close(w->director[1]); /* who would stop at the raise itself */
 	w->director[1] = NULL;
-	announce(w, 2);
-	assert_int_equal(schema_version_read(w->kv), 2);
+	announce(w, L2);
+	assert_int_equal(schema_version_read(w->kv), L2);
 
 	struct kv *empty = kv_open(1024);
-	struct director_config config = {.self = world_id(0xd1), .schema_version = 1};
+	struct director_config config = {.self = world_id(0xd1), .schema_version = L1};
 	w->director[1] = director_open(&config, empty);
 	kv_move(empty, w->kv); /* the snapshot */
 	assert_true(ends(w, &t, line, &code));

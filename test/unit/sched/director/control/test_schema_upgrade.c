@@ -2,7 +2,8 @@
 #include "sched/director/control/context.h"
 #include "test/unit/sched/director_talk.h"
 
-#define OLD_LEVEL (SCHEMA_LATEST - 1)
+#define OLD_LEVEL SCHEMA_OLDEST
+#define NEW_LEVEL (SCHEMA_OLDEST + 1)
 
 static void attach_old_worker(struct world *w)
 {
@@ -27,17 +28,21 @@ static void attach_old_worker(struct world *w)
 static int restart_director(void **state)
 {
 	struct world *w = *state = world_open(100);
+	const struct director_config upgraded = {.self = world_id(0xd0),
+						 .boot = 2,
+						 .lease_ms = LEASE_MS,
+						 .schema_version = NEW_LEVEL};
 
-	w->level = OLD_LEVEL;
-	world_lead(w, 0);
 	w->worker[0].mute = true; /* it attaches only when the test says so */
 	attach_old_worker(w);
 	assert_int_equal(schema_version_read(w->kv), OLD_LEVEL);
 
 	world_cut(w, 0);
 	director_close(w->director[0]);
-	w->director[0] = world_director(w, 0, 100);
-	w->level = SCHEMA_LATEST;
+	director_close(w->director[1]);
+	w->director[0] = director_open(&upgraded, w->kv);
+	w->director[1] = NULL;
+	w->level = NEW_LEVEL;
 	world_lead(w, 0);
 	return 0;
 }
@@ -67,7 +72,7 @@ static void worker_that_never_returns_does_not_hold_the_level(void **state)
 	struct world *w = *state;
 
 	world_pass(w, 20 * SECOND);
-	assert_int_equal(schema_version_read(w->kv), SCHEMA_LATEST);
+	assert_int_equal(schema_version_read(w->kv), NEW_LEVEL);
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, restart_director, close_world)
