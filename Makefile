@@ -584,6 +584,7 @@ not-packaged:
 		$(error witan is installed as a package; to remove it, run: sudo apt remove witan))
 
 install: not-packaged $(if $(OWNER),all-as-owner,all)
+	$(if $(AS_ROOT),$(Q). conf/check-upgrade && check_upgrade $(PREFIX)/bin/witan)
 	$(Q)install -D -m 755 -t $(DESTDIR)$(PREFIX)/bin $(B)/witan $(B)/witan-fetch $(B)/witan-http $(B)/witan-files $(B)/witan-image $(B)/witan-launcher
 	$(Q)install -m 755 -t $(DESTDIR)$(PREFIX)/bin $(B)/witan-slurm
 	$(Q)install -d $(SLURM_DIR) && for name in $(SLURM_COMMANDS); do ln -sf ../../../bin/witan-slurm $(SLURM_DIR)/$$name || exit 1; done

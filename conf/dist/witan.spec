@@ -21,6 +21,7 @@ Group: System/Daemons
 Packager: witan maintainers <maintainers@witan.example>
 ExclusiveArch: x86_64
 Requires: ca-certificates, (tzdata or timezone)
+Requires(pre): coreutils, grep, sed
 Requires(post): coreutils, findutils, (shadow-utils or shadow)
 Requires(preun): coreutils, sed
 Recommends: curl, skopeo, umoci
@@ -66,6 +67,8 @@ if [ -e /usr/local/share/witan/manifest ]; then
     echo "witan is installed from the archive; drain this node, and run: sudo /usr/local/share/witan/install --uninstall" >&2
     exit 1
 fi
+%include %{tree}/share/witan/check-upgrade
+check_upgrade /usr/bin/witan
 
 # `witan init` and `witan join` edit witan.conf, so the package does not own it.
 %post
