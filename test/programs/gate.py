@@ -1,0 +1,174 @@
+#!/usr/bin/env python3
+"""Checks that no program, expectation or list of names has changed without an upgrade step. See README.md.
+
+    gate.py                       check
+    gate.py add                   freeze the files that are not listed yet
+    gate.py change FILE WORDS     record that FILE has changed or gone, with words from its upgrade step
+"""
+import hashlib
+import re
+import subprocess
+import sys
+from dataclasses import dataclass
+from pathlib import Path
+
+FOLDER = "test/programs"
+LIST = "test/programs/frozen"
+CHANGELOG = "debian/changelog"
+REMOVED = "removed"
+MIN_WORDS = 5
+
+
+@dataclass(frozen=True)
+class Line:
+    """One content of a file. All but a file's first line have a version, and words from one of its upgrade steps."""
+    name: str
+    hash: str
+    version: str = ""
+    words: str = ""
+
+
+def digest(content: bytes) -> str:
+    return hashlib.sha256(content).hexdigest()[:16]
+
+
+def current_hash(root: Path, name: str) -> str:
+    path = root / FOLDER / name
+    return digest(path.read_bytes()) if path.is_file() else REMOVED
+
+
+def frozen_files(folder: Path) -> list[str]:
+    """Every file in a subfolder."""
+    return sorted(str(path.relative_to(folder)) for path in folder.glob("*/*") if path.parent.name != "__pycache__")
+
+
+def parse_list(text: str) -> dict[str, list[Line]]:
+    files: dict[str, list[Line]] = {}
+    for row in text.splitlines():
+        fields = row.split(maxsplit=3)
+        if len(fields) >= 2 and not row.startswith("#"):
+            files.setdefault(fields[0], []).append(Line(*fields))
+    return files
+
+
+def read_list(root: Path) -> dict[str, list[Line]]:
+    return parse_list((root / LIST).read_text())
+
+
+def upgrade_steps(changelog: str) -> dict[str, list[str]]:
+    """The items under "Upgrade steps:" for each version, the newest first."""
+    parts = re.split(r"(?m)^witan \((.+?)\).*\n", changelog)
+    steps = {}
+    for version, entry in zip(parts[1::2], parts[2::2]):
+        found = re.search(r"(?m)^  Upgrade steps:\n((?:(?:  \* .*|    .*|)\n)*)", entry)
+        items = re.split(r"(?m)^ +[*-] ", found[1]) if found else []
+        steps[version] = [" ".join(item.split()) for item in items]
+    return steps
+
+
+def read_steps(root: Path) -> dict[str, list[str]]:
+    return upgrade_steps((root / CHANGELOG).read_text())
+
+
+def hashes_before_newest_steps(root: Path) -> dict[str, str]:
+    """For each file that a step of the newest entry has changed, its hash before that."""
+    newest = next(iter(read_steps(root)))
+    return {name: [line.hash for line in lines if line.version != newest][-1]
+            for name, lines in read_list(root).items() if lines[-1].version == newest}
+
+
+def step_problems(line: Line, steps: dict[str, list[str]]) -> list[str]:
+    words = line.words.split()
+    if len(words) < MIN_WORDS:
+        return [f"{line.name}: a change needs a version and at least {MIN_WORDS} words of its upgrade step"]
+    if not any(" ".join(words) in step for step in steps.get(line.version, [])):
+        return [f'{line.name}: no item under "Upgrade steps:" of {line.version} in {CHANGELOG} has "{line.words}"']
+    return []
+
+
+def file_problems(root: Path) -> list[str]:
+    files, steps = read_list(root), read_steps(root)
+    problems = [f"{name} is not frozen yet; when it is complete, run {FOLDER}/gate.py add"
+                for name in frozen_files(root / FOLDER) if name not in files]
+    for name, lines in files.items():
+        if current_hash(root, name) != lines[-1].hash:
+            problems.append(f"{name} has changed or gone. Undo that, or write an upgrade step in {CHANGELOG} and run "
+                            f"{FOLDER}/gate.py change {name} 'WORDS OF THE STEP'")
+        for line in lines[1:]:
+            problems += step_problems(line, steps)
+    return problems
+
+
+def git(root: Path, *arguments: str) -> str:
+    return subprocess.run(["git", "-C", root, *arguments], check=True, stdout=subprocess.PIPE, text=True).stdout
+
+
+def history_problems(root: Path) -> list[str]:
+    """Finds edits of the list itself: a first line that was replaced, and a change under a step of a past release."""
+    first_hashes: dict[str, str] = {}
+    added_by: dict[tuple[str, str, str], str] = {}
+    for commit in git(root, "log", "--reverse", "--topo-order", "--diff-filter=AM", "--format=%h", "--", LIST).split():
+        for name, lines in parse_list(git(root, "show", f"{commit}:{LIST}")).items():
+            first_hashes.setdefault(name, lines[0].hash)
+            for line in lines[1:]:
+                added_by.setdefault((name, line.hash, line.version), commit)
+
+    files = read_list(root)
+    problems = [f"{name} was frozen as {first}, so that must stay its first line in {LIST}"
+                for name, first in first_hashes.items() if name not in files or files[name][0].hash != first]
+    for name, lines in files.items():
+        for line in lines[1:]:
+            commit = added_by.get((name, line.hash, line.version))
+            steps = upgrade_steps(git(root, "show", f"{commit}:{CHANGELOG}")) if commit else read_steps(root)
+            if line.version in list(steps)[1:]:
+                problems.append(f"{name} changed after {line.version}, so its step must be in a later entry")
+    return problems
+
+
+def check(root: Path) -> list[str]:
+    if not (root / ".git").exists():
+        print("skipped history: this is not a clone")
+        return file_problems(root)
+    return file_problems(root) + history_problems(root)
+
+
+def append(root: Path, line: Line) -> None:
+    with open(root / LIST, "a") as output:
+        print(f"{line.name:<44} {line.hash} {line.version} {line.words}".rstrip(), file=output)
+
+
+def add(root: Path) -> None:
+    listed = read_list(root)
+    for name in frozen_files(root / FOLDER):
+        if name not in listed:
+            append(root, Line(name, current_hash(root, name)))
+
+
+def change(root: Path, name: str, words: str) -> list[str]:
+    if name not in read_list(root):
+        return [f"{name} is not in {LIST}; name it as that file does"]
+    steps = read_steps(root)
+    line = Line(name, current_hash(root, name), next(iter(steps)), " ".join(words.split()))
+    problems = step_problems(line, steps)
+    if not problems:
+        append(root, line)
+    return problems
+
+
+def main(arguments: list[str]) -> None:
+    root = Path(__file__).resolve().parents[2]
+    if not arguments:
+        problems = check(root)
+    elif arguments == ["add"]:
+        add(root)
+        problems = []
+    elif arguments[0] == "change" and len(arguments) == 3:
+        problems = change(root, *arguments[1:])
+    else:
+        sys.exit(__doc__)
+    if problems:
+        sys.exit("\n".join(problems))
+
+
+if __name__ == "__main__":
+    main(sys.argv[1:])
