@@ -46,8 +46,7 @@ enum keeper_state {
 	KEEPER_READY,
 };
 
-#define KEEPER_OUTDATED_REASON                                                                     \
-	"its keeper is from before the upgrade, and is replaced once its running jobs have ended"
+#define KEEPER_OUTDATED_REASON    "its keeper is outdated, and is replaced once its jobs have ended"
 #define DISK_FULL_REASON          "the disk of its data directory is full"
 #define LAUNCHER_DISK_FULL_REASON "the disk of its launcher_dir is full"
 

@@ -461,7 +461,7 @@ void keeper_client_spawn_session(struct worker *w, const struct spool_entry *ent
 				 const struct assignment *assignment, struct outbox *outbox)
 {
 	const char *reason = w->keeper_is_outdated
-				     ? "its keeper is from before the upgrade"
+				     ? "its keeper is outdated"
 				     : exec_options_reject_reason(&assignment->options,
 								  worker_offered_capabilities(w));
 
