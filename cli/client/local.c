@@ -169,6 +169,7 @@ int client_open(struct client *c, const struct config *config)
 
 	*c = (struct client){.fd = -1, .next_request_id = 1};
 	init_buffers(c);
+	c->release.is_required = true;
 	config_socket(config, configured);
 	c->fd = connect_to(configured);
 	if (is_default)
@@ -205,6 +206,7 @@ static int reconnect_once(struct client *c)
 		return client_start_https(c, c->remote, unused);
 	client_close(c);
 	init_buffers(c);
+	c->release.is_required = true;
 	c->fd = connect_to(c->path);
 	return c->fd >= 0 ? EXIT_OK : EXIT_UNAVAILABLE;
 }
@@ -372,7 +374,7 @@ uint64_t client_send(struct client *c, enum rpc_method method, struct id node,
 		return 0;
 	if (c->fd < 0 || (c->out.len >= SEND_BATCH_MAX && !client_flush(c)))
 		return 0;
-	if (!c->remote && !check_release(c, &request))
+	if (c->release.is_required && !check_release(c, &request))
 		return 0;
 	if (rpc_method_info(request.method)->keyed)
 		memcpy(request.key, c->key, sizeof(request.key));

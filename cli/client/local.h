@@ -65,7 +65,7 @@ struct client {
 	bool was_connected;
 	enum client_wait wait;
 	struct client_outage outage;
-	struct release_check release; /* of the local node */
+	struct release_check release;
 	/* Optional. Once the flag is set, client_call() returns EXIT_INTERRUPTED. */
 	volatile sig_atomic_t *interrupted;
 	const struct client_poller *poller; /* optional */

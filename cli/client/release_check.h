@@ -8,8 +8,8 @@
 #include "core/base/limits.h"
 #include "core/proto/rpc.h"
 
-/* All zero on a new connection. */
 struct release_check {
+	bool is_required;    /* set on a new connection to a local node, with the rest zero */
 	uint64_t request_id; /* of the status; 0 until it is sent */
 	uint64_t exempt_id;  /* of the latest request that any node may serve */
 	bool is_answered;

@@ -34,6 +34,7 @@ static int connect_world(void **state)
 	buffer_init(&w.client.in, FRAME_MAX);
 	buffer_init(&w.client.out, FRAME_MAX);
 	frame_reader_init(&w.client.frames);
+	w.client.release.is_required = true;
 	*state = &w;
 	return 0;
 }

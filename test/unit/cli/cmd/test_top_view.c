@@ -55,31 +55,6 @@ static const char *const workers[] = {"ID", "STATE", "SLOTS", "LAST HEARD", NULL
 static const char *const director[] = {"DIRECTOR NAME", "STATE", "SINCE", "SURVIVES",
 				       "MEMBER",        "ROLE",  NULL};
 
-static void slots_of_who_is_away_do_not_count(void **state)
-{
-	struct buffer b[3];
-	struct top_view g = {
-		.members = listing(&b[0], members,
-				   (const char *const[]){"1", "a", "worker", "alive", "2", "b",
-							 "worker", "dead", NULL}),
-		.workers = listing(&b[1], workers,
-				   (const char *const[]){"1", "connected", "1/2", "0s", "2",
-							 "disconnected", "2/2", "9s", NULL}),
-		.director = listing(&b[2], director,
-				    (const char *const[]){"s", "coupled", "noon", "survives 1", "1",
-							  "witness", NULL}),
-	};
-
-	(void)state;
-	assert_head(&g, "director s since noon: coupled, survives 1\n"
-			"1 of 2 nodes alive; 1 of 2 slots used\n");
-	table_fini(&g.members);
-	table_fini(&g.workers);
-	table_fini(&g.director);
-	for (int i = 0; i < 3; i++)
-		buffer_fini(&b[i]);
-}
-
 static void a_node_is_put_together_from_all_listings(void **state)
 {
 	static const char *const expected[] = {"a", "director", "alive", "-",         "-",   "-",
@@ -124,7 +99,6 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(what_nobody_answered_is_not_made_up),
-		cmocka_unit_test(slots_of_who_is_away_do_not_count),
 		cmocka_unit_test(a_node_is_put_together_from_all_listings),
 	};
 

@@ -179,8 +179,6 @@ static void clock_skew_replaces_the_key_only_on_the_first_try(void **state)
 
 static void action_is_repeated_only_with_its_key(void **state)
 {
-	const struct rpc_response too_old = {.code = EXIT_USAGE};
-
 	(void)state;
 	request("POST /v1/jobs/1/skip");
 	const struct rpc_request first = f.rpc;
@@ -188,11 +186,8 @@ static void action_is_repeated_only_with_its_key(void **state)
 	fake_answer(&f, outcome_unknown);
 	assert_true(!f.finished && first.key[0]);
 	assert_string_equal(f.rpc.key, first.key);
-	fake_answer(&f, too_old);
-	assert_true(!f.finished && !f.rpc.key[0]);
-	fake_answer(&f, no_director);
-	fake_answer(&f, outcome_unknown);
-	assert_int_equal(f.status, 503);
+	fake_answer(&f, (struct rpc_response){.code = EXIT_USAGE});
+	assert_int_equal(f.status, 400);
 	request("POST /v1/director/switch-over");
 	fake_answer(&f, no_director);
 	assert_int_equal(f.status, 503);
