@@ -49,7 +49,7 @@ struct result_moves {
 	bool is_leaving; /* otherwise the director ignores a worker that is not draining */
 	uint32_t count;
 	struct result_move items[RESULT_MOVES_MAX];
-	/* In each new round, the director retries the moves that failed. 0 from older nodes. */
+	/* In each new round, the director retries the moves that failed. */
 	uint64_t round;
 };
 
