@@ -14,8 +14,6 @@
 
 #define OVERRIDES_FILE "node/labels"
 #define CHANGES_MAX    256u
-/* Version 0.1 drops the node info of a member with longer labels. */
-#define LABELS_MAX_LEN_0_1 256u
 
 enum { TOKEN_WRITE = 1 };
 
@@ -123,32 +121,14 @@ static void respond_with_labels(const struct node *n, const struct event *caller
 
 /* --- changes --- */
 
-struct version_search {
-	struct swim *view;
-	bool found;
-};
-
-static void look_for_version_0_1(void *context, const struct member *member)
-{
-	struct version_search *search = context;
-
-	search->found |=
-		strncmp(swim_node_info(search->view, member->info->id)->version, "0.1.", 4) == 0;
-}
-
 /* Why the node cannot have these overrides, or NULL if it can. */
 static const char *size_problem(struct node *n, const char *overrides)
 {
-	struct version_search search = {.view = n->views[VIEW_ALL]};
 	char labels[LABELS_MAX_LEN + 1];
 
 	if (label_overrides_merge(overrides, n->config->labels, labels) != OK)
 		return "a node's labels cannot exceed 4 KiB together; unset some first";
-	if (strlen(labels) > LABELS_MAX_LEN_0_1 && strlen(n->info.labels) <= LABELS_MAX_LEN_0_1)
-		swim_for_each(search.view, look_for_version_0_1, &search);
-	return search.found ? "members of version 0.1 would lose sight of a node with more than "
-			      "256 bytes of labels; upgrade them first"
-			    : NULL;
+	return NULL;
 }
 
 /* Start the write, or else respond. */
