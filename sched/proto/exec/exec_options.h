@@ -88,8 +88,6 @@ enum {
 	(EXEC_CAP_UPLOAD_PARTS | EXEC_CAP_INPUTS | EXEC_CAP_CHECKPOINTS | EXEC_CAP_EXACT_PATHS |   \
 	 EXEC_CAP_PACK_HEADS)
 
-#define EXEC_CAPS_BASIC (EXEC_CAP_MEMORY | EXEC_CAP_CPU | EXEC_CAP_PROCESSES | EXEC_CAP_SECRETS)
-
 #define EXEC_CAPS_IMAGE (EXEC_CAP_IMAGE_TOOLS | EXEC_CAP_IMAGE_KERNEL)
 /* What a worker without each of these lacks. */
 #define LACKS_IMAGE_TOOLS      "lacks skopeo, umoci or witan-image"

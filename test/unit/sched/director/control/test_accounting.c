@@ -129,7 +129,7 @@ static void whole_worker_is_charged_at_its_latest_size(void **state)
 {
 	struct world *w = empty_world(state);
 
-	w->worker[0].can_hold = EXEC_CAPS_BASIC;
+	w->worker[0].can_hold = EXEC_CAP_MEMORY | EXEC_CAP_CPU | EXEC_CAP_PROCESSES;
 	w->worker[0].capacity = (struct resources){.cpu_percent = 100, .memory = 1u << 30};
 	connect_worker(w, "w1");
 	submit_job(w, (struct wanted){.memory = UINT64_C(4) << 30});
@@ -144,7 +144,7 @@ static void shrinking_a_worker_does_not_charge_a_job_for_all_of_it(void **state)
 {
 	struct world *w = empty_world(state);
 
-	w->worker[0].can_hold = EXEC_CAPS_BASIC;
+	w->worker[0].can_hold = EXEC_CAP_MEMORY | EXEC_CAP_CPU | EXEC_CAP_PROCESSES;
 	w->worker[0].capacity = (struct resources){.cpu_percent = 400, .memory = 1u << 30};
 	connect_worker(w, "w1");
 	submit_job(w, (struct wanted){.memory = 1u << 29});

@@ -6,7 +6,7 @@ static void attempt_that_its_worker_can_no_longer_run_is_lost(void **state)
 {
 	struct world *w = empty_world(state);
 
-	w->worker[0].can_hold = EXEC_CAPS_BASIC;
+	w->worker[0].can_hold = EXEC_CAP_MEMORY | EXEC_CAP_CPU | EXEC_CAP_PROCESSES;
 	connect_worker(w, "w1");
 	advance(w, SECOND);
 	submit_job(w, (struct wanted){.on_lost = ON_LOST_FAIL, .memory = 1 << 20});
