@@ -38,7 +38,7 @@ static void read_status(struct release_check *check, struct bytes status)
 		snprintf(check->refusal, sizeof(check->refusal),
 			 "the running node has version %s, and this program "
 			 "needs " RELEASE_OLDEST_PEER " or later; stop all nodes of the cluster "
-						      "with `witan node stop`, and start "
+			 "with `witan node stop`, and start "
 			 "them again with " WITAN_VERSION,
 			 version);
 }

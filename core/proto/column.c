@@ -21,11 +21,10 @@ static void add_column(struct listing_builder *listing, uint32_t id)
 {
 	const struct column *column = &listing->view->columns[id];
 	const enum column_place place = column_view_place(listing->view, id);
-	const bool typed_only = place == IN_CLIENT || (column->places & TYPED_ONLY);
 	const char *prefix = place == IN_WIDE ? "+" : place == IN_CLIENT ? "." : "";
 	char name[sizeof(column->name) + 2];
 
-	if (place == 0 || (typed_only && !listing->typed))
+	if (place == 0 || (place == IN_CLIENT && !listing->typed))
 		return;
 	snprintf(name, sizeof(name), "%s%.*s", prefix, (int)sizeof(column->name), column->name);
 	listing_add_column(listing, name, place >= IN_JSON);

@@ -47,15 +47,12 @@ enum column_place {
 	IN_TABLE = 1,
 	IN_WIDE,
 	IN_JSON,
-	IN_CLIENT, /* for the client's code alone; implies TYPED_ONLY */
+	IN_CLIENT, /* for the client's code alone and only with typed cells */
 };
 
 /* A table can also describe a second listing, typically the detail of one row. */
 #define IN_DETAIL(place) ((place) << 3)
 #define IN_BOTH(place)   ((place) | IN_DETAIL(place))
-/* Add this to a place to withhold the column from clients that predate typed cells. Those reject a
- * listing with more than 64 columns. */
-#define TYPED_ONLY 0x40
 
 struct column {
 	char name[30];

@@ -45,7 +45,7 @@
 	  API("user", "The owner; null for a local user"))                                         \
 	X(JOB_COLUMN_UID, NUMBER, "UID", IN_WIDE | IN_DETAIL(IN_TABLE),                            \
 	  API("uid", "Identifies a local user"))                                                   \
-	X(JOB_COLUMN_ACCOUNT, TEXT, "ACCOUNT", IN_WIDE | IN_DETAIL(IN_TABLE) | TYPED_ONLY,         \
+	X(JOB_COLUMN_ACCOUNT, TEXT, "ACCOUNT", IN_WIDE | IN_DETAIL(IN_TABLE),                      \
 	  API("account", "The owner's Unix account; null for root, or if it has none"))            \
 	X(JOB_COLUMN_WORKER_ID, TEXT, "WORKER ID", IN_BOTH(IN_JSON),                               \
 	  API("worker_id", "The node id of its worker"))                                           \
@@ -83,24 +83,22 @@
 	  API("failed", "Failed", .required = true, .parent = "array"))                            \
 	X(JOB_COLUMN_LINE, TEXT, "LINE", IN_JSON | IN_DETAIL(IN_TABLE),                            \
 	  API("line", "Its line, if that array has `each_line`"))                                  \
-	X(JOB_COLUMN_VALUES, MAP, "COLUMN VALUES", IN_BOTH(IN_JSON) | TYPED_ONLY,                  \
+	X(JOB_COLUMN_VALUES, MAP, "COLUMN VALUES", IN_BOTH(IN_JSON),                               \
 	  API("values", "Its row, if that array has `each_row` or `each`"))                        \
-	X(JOB_COLUMN_COLUMNS, TEXTS, "COLUMNS", IN_DETAIL(IN_JSON) | TYPED_ONLY,                   \
+	X(JOB_COLUMN_COLUMNS, TEXTS, "COLUMNS", IN_DETAIL(IN_JSON),                                \
 	  API("columns", "The names of those values, in order; also for the array"))               \
 	X(JOB_COLUMN_KIND, TEXT, "KIND", IN_WIDE | IN_DETAIL(IN_TABLE),                            \
 	  API("kind", "Null if it has none"))                                                      \
 	X(JOB_COLUMN_END_CAUSE, TEXT, "END CAUSE", IN_BOTH(IN_CLIENT),                             \
 	  API("end_cause", "Null until it has ended", .choices = end_cause_names))                 \
-	X(JOB_COLUMN_NUMBER, NUMBER, "NUMBER", IN_WIDE | IN_DETAIL(IN_TABLE) | TYPED_ONLY,         \
+	X(JOB_COLUMN_NUMBER, NUMBER, "NUMBER", IN_WIDE | IN_DETAIL(IN_TABLE),                      \
 	  API("number", "Names the job as nNUMBER; null if it has none"))                          \
-	X(JOB_COLUMN_EXPECTED_START, TIME, "EXPECTED START",                                       \
-	  IN_JSON | IN_DETAIL(IN_TABLE) | TYPED_ONLY,                                              \
+	X(JOB_COLUMN_EXPECTED_START, TIME, "EXPECTED START", IN_JSON | IN_DETAIL(IN_TABLE),        \
 	  API("expected_start_at", "When a waiting job should start; null if that is unknown"))    \
-	X(JOB_COLUMN_START_IS_ESTIMATE, BOOL, "START IS ESTIMATE",                                 \
-	  IN_JSON | IN_DETAIL(IN_TABLE) | TYPED_ONLY,                                              \
+	X(JOB_COLUMN_START_IS_ESTIMATE, BOOL, "START IS ESTIMATE", IN_JSON | IN_DETAIL(IN_TABLE),  \
 	  API("start_is_estimate",                                                                 \
 	      "False if only timeouts determine the expected start; null without one"))            \
-	X(JOB_COLUMN_FAILURE, TEXT, "FAILURE", IN_WIDE | IN_DETAIL(IN_TABLE) | TYPED_ONLY,         \
+	X(JOB_COLUMN_FAILURE, TEXT, "FAILURE", IN_WIDE | IN_DETAIL(IN_TABLE),                      \
 	  API("failure", "How it ended, unless it succeeded; for display"))                        \
 	X(JOB_COLUMN_SIGNAL, NUMBER, "SIGNAL", IN_DETAIL(IN_TABLE),                                \
 	  API("signal", "The signal that ended it"))                                               \
@@ -112,29 +110,25 @@
 	  API("stdin_bytes", "The size of its standard input"))                                    \
 	X(JOB_COLUMN_DOWNLOAD, TEXT, "DOWNLOAD", IN_DETAIL(IN_TABLE),                              \
 	  API("download", "The paths of its result files, for display"))                           \
-	X(JOB_COLUMN_INPUTS, TEXT, "INPUTS", IN_DETAIL(IN_TABLE) | TYPED_ONLY,                     \
+	X(JOB_COLUMN_INPUTS, TEXT, "INPUTS", IN_DETAIL(IN_TABLE),                                  \
 	  API("inputs", "The jobs whose result files it gets, for display"))                       \
-	X(JOB_COLUMN_RESULTS, TEXT, "RESULTS", IN_DETAIL(IN_TABLE) | TYPED_ONLY,                   \
+	X(JOB_COLUMN_RESULTS, TEXT, "RESULTS", IN_DETAIL(IN_TABLE),                                \
 	  API("results", "Where its result files are, for display; null if it has none"))          \
-	X(JOB_COLUMN_RESULTS_UNTIL, TIME, "RESULTS UNTIL", IN_DETAIL(IN_TABLE) | TYPED_ONLY,       \
+	X(JOB_COLUMN_RESULTS_UNTIL, TIME, "RESULTS UNTIL", IN_DETAIL(IN_TABLE),                    \
 	  API("results_expire_at", "They stay at least until then. Null once they are confirmed "  \
 				   "or deleted, and while an element's array runs"))               \
-	X(JOB_COLUMN_REPLICATION, TEXT, "REPLICATION", IN_DETAIL(IN_TABLE) | TYPED_ONLY,           \
+	X(JOB_COLUMN_REPLICATION, TEXT, "REPLICATION", IN_DETAIL(IN_TABLE),                        \
 	  API("replication", "Of its result files: pending, replicated, copied or failed; null "   \
 			     "if none is needed"))                                                 \
-	X(JOB_COLUMN_REPLICATION_REASON, TEXT, "REPLICATION REASON",                               \
-	  IN_DETAIL(IN_TABLE) | TYPED_ONLY,                                                        \
+	X(JOB_COLUMN_REPLICATION_REASON, TEXT, "REPLICATION REASON", IN_DETAIL(IN_TABLE),          \
 	  API("replication_reason", "Why they are not replicated"))                                \
-	X(JOB_COLUMN_CHECKPOINT, TEXT, "CHECKPOINT", IN_DETAIL(IN_TABLE) | TYPED_ONLY,             \
+	X(JOB_COLUMN_CHECKPOINT, TEXT, "CHECKPOINT", IN_DETAIL(IN_TABLE),                          \
 	  API("checkpoint", "The path that passes from one attempt to the next"))                  \
-	X(JOB_COLUMN_CHECKPOINT_ATTEMPT, NUMBER, "CHECKPOINT ATTEMPT",                             \
-	  IN_DETAIL(IN_TABLE) | TYPED_ONLY,                                                        \
+	X(JOB_COLUMN_CHECKPOINT_ATTEMPT, NUMBER, "CHECKPOINT ATTEMPT", IN_DETAIL(IN_TABLE),        \
 	  API("checkpoint_attempt", "The attempt that saved the stored checkpoint"))               \
-	X(JOB_COLUMN_CHECKPOINT_BYTES, NUMBER, "CHECKPOINT BYTES",                                 \
-	  IN_DETAIL(IN_TABLE) | TYPED_ONLY,                                                        \
+	X(JOB_COLUMN_CHECKPOINT_BYTES, NUMBER, "CHECKPOINT BYTES", IN_DETAIL(IN_TABLE),            \
 	  API("checkpoint_bytes", "The size of the stored checkpoint"))                            \
-	X(JOB_COLUMN_CHECKPOINT_REASON, TEXT, "CHECKPOINT REASON",                                 \
-	  IN_DETAIL(IN_TABLE) | TYPED_ONLY,                                                        \
+	X(JOB_COLUMN_CHECKPOINT_REASON, TEXT, "CHECKPOINT REASON", IN_DETAIL(IN_TABLE),            \
 	  API("checkpoint_reason", "Why the latest attempt left no new checkpoint"))               \
 	X(JOB_COLUMN_RUN_AS, TEXT, "USER", IN_DETAIL(IN_TABLE),                                    \
 	  API("run_as", "The account on the worker, if not the default"))                          \
@@ -170,21 +164,21 @@
 	  API("peak_memory_bytes", "The highest of those attempts"))                               \
 	X(JOB_COLUMN_FAILED_INDEXES, NUMBERS, "FAILED INDEXES", IN_DETAIL(IN_JSON),                \
 	  API("failed_indexes", "The failed elements of an array"))                                \
-	X(JOB_COLUMN_IMAGE, TEXT, "IMAGE", IN_DETAIL(IN_TABLE) | TYPED_ONLY,                       \
+	X(JOB_COLUMN_IMAGE, TEXT, "IMAGE", IN_DETAIL(IN_TABLE),                                    \
 	  API("image", "Its container image, with the digest once that is resolved"))              \
-	X(JOB_COLUMN_MOUNTS, TEXTS, "MOUNTS", IN_DETAIL(IN_JSON) | TYPED_ONLY,                     \
+	X(JOB_COLUMN_MOUNTS, TEXTS, "MOUNTS", IN_DETAIL(IN_JSON),                                  \
 	  API("mounts", "The worker's paths that appear in the image"))                            \
-	X(JOB_COLUMN_ATTRIBUTES, MAP, "ATTRIBUTES", IN_DETAIL(IN_JSON) | TYPED_ONLY,               \
+	X(JOB_COLUMN_ATTRIBUTES, MAP, "ATTRIBUTES", IN_DETAIL(IN_JSON),                            \
 	  API("attributes", "Those that are set, for display, as a job file names them"))          \
-	X(JOB_COLUMN_ACTIONS, TEXTS, "ACTIONS", IN_DETAIL(IN_JSON) | TYPED_ONLY,                   \
+	X(JOB_COLUMN_ACTIONS, TEXTS, "ACTIONS", IN_DETAIL(IN_JSON),                                \
 	  API("actions", "What the caller can do to it now, such as cancel or retry"))             \
-	X(JOB_COLUMN_ARRAY_CANCELLED, NUMBER, "ARRAY CANCELLED", IN_BOTH(IN_JSON) | TYPED_ONLY,    \
+	X(JOB_COLUMN_ARRAY_CANCELLED, NUMBER, "ARRAY CANCELLED", IN_BOTH(IN_JSON),                 \
 	  API("cancelled", "Cancelled", .parent = "array"))                                        \
-	X(JOB_COLUMN_ARRAY_ERRORED, NUMBER, "ARRAY ERRORED", IN_BOTH(IN_JSON) | TYPED_ONLY,        \
+	X(JOB_COLUMN_ARRAY_ERRORED, NUMBER, "ARRAY ERRORED", IN_BOTH(IN_JSON),                     \
 	  API("errored", "Failed, and not cancelled", .parent = "array"))                          \
-	X(JOB_COLUMN_ARRAY_REMAINING, NUMBER, "ARRAY REMAINING", IN_BOTH(IN_JSON) | TYPED_ONLY,    \
+	X(JOB_COLUMN_ARRAY_REMAINING, NUMBER, "ARRAY REMAINING", IN_BOTH(IN_JSON),                 \
 	  API("remaining", "Waiting, and not cancelled", .parent = "array"))                       \
-	X(JOB_COLUMN_ERRORED_INDEXES, NUMBERS, "ERRORED INDEXES", IN_DETAIL(IN_JSON) | TYPED_ONLY, \
+	X(JOB_COLUMN_ERRORED_INDEXES, NUMBERS, "ERRORED INDEXES", IN_DETAIL(IN_JSON),              \
 	  API("errored_indexes", "The failed elements that were not cancelled"))                   \
 	X(JOB_COLUMN_ARRAY_NEXT, NUMBER, "ARRAY NEXT INDEX", IN_BOTH(IN_CLIENT), NO_API)           \
 	X(JOB_COLUMN_GANG_NODES, NUMBER, "GANG NODES", IN_BOTH(IN_CLIENT), NO_API)                 \
@@ -199,8 +193,7 @@
 	X(JOB_COLUMN_COMMAND_TEXT, TEXT, "COMMAND", IN_DETAIL(IN_TABLE), NO_API)                   \
 	X(JOB_COLUMN_TIMEOUT, DURATION, "TIMEOUT", IN_DETAIL(IN_TABLE), NO_API)                    \
 	X(JOB_COLUMN_FAILED_TEXT, TEXT, "FAILED ELEMENTS", IN_DETAIL(IN_TABLE), NO_API)            \
-	X(JOB_COLUMN_VALUES_TEXT, TEXT, "VALUES", IN_WIDE | IN_DETAIL(IN_TABLE) | TYPED_ONLY,      \
-	  NO_API)                                                                                  \
+	X(JOB_COLUMN_VALUES_TEXT, TEXT, "VALUES", IN_WIDE | IN_DETAIL(IN_TABLE), NO_API)           \
 	X(JOB_COLUMN_CPU_TIME_TEXT, TEXT, "CPU TIME", IN_DETAIL(IN_TABLE), NO_API)                 \
 	X(JOB_COLUMN_PEAK_MEMORY_TEXT, TEXT, "PEAK MEMORY", IN_DETAIL(IN_TABLE), NO_API)
 
@@ -228,9 +221,9 @@
 	  API("stdout_bytes", "Known at the end", .required = true))                               \
 	X(STEP_COLUMN_STDERR_BYTES, NUMBER, "ERR BYTES", IN_WIDE,                                  \
 	  API("stderr_bytes", "Known at the end", .required = true))                               \
-	X(STEP_COLUMN_OPTIONS, TEXT, "OPTIONS", IN_WIDE | TYPED_ONLY,                              \
+	X(STEP_COLUMN_OPTIONS, TEXT, "OPTIONS", IN_WIDE,                                           \
 	  API("options", "Its own attributes, for display"))                                       \
-	X(STEP_COLUMN_SKIPPABLE, BOOL, "SKIPPABLE", IN_JSON | TYPED_ONLY,                          \
+	X(STEP_COLUMN_SKIPPABLE, BOOL, "SKIPPABLE", IN_JSON,                                       \
 	  API("skippable", "The caller can skip it now"))
 
 enum job_column { JOB_COLUMNS(COLUMN_ENUM) };

@@ -64,7 +64,7 @@ enum { PART_CANDIDATE = 1, PART_QUEUE_DEPTH = 2, PART_SAMPLE = 4 };
 	X(WORKER_CERTIFIED_TEXT, TEXT, "CERTIFIED", IN_WIDE, NO_API) \
 	X(WORKER_CERTIFIED, MAP, "CERTIFIED LABELS", IN_CLIENT, \
 	  API("certified_labels", "The labels that its invite certified")) \
-	X(WORKER_RUNS_AS, TEXT, "RUNS AS", IN_WIDE | TYPED_ONLY, \
+	X(WORKER_RUNS_AS, TEXT, "RUNS AS", IN_WIDE, \
 	  API("runs_as", "submitter, root or both, if it runs jobs as those accounts")) \
 	X(CANDIDATE_ANSWER, TEXT, "ANSWER", IN_DETAIL(IN_TABLE), API_SOURCE("summary")) \
 	X(CANDIDATE_ID, TEXT, "ID", IN_DETAIL(IN_WIDE), \

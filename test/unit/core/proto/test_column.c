@@ -13,7 +13,7 @@
 #define TEST_COLUMNS(X)                                                                            \
 	X(HIDDEN, BOOL, "H", IN_CLIENT, NO_API)                                                    \
 	X(DATA, NUMBERS, "D", IN_JSON, NO_API)                                                     \
-	X(NEW, BOOL, "N", IN_TABLE | TYPED_ONLY, NO_API)                                           \
+	X(NEW, BOOL, "N", IN_TABLE, NO_API)                                                        \
 	X(AGE, DURATION, "A", IN_WIDE, NO_API)                                                     \
 	X(DETAIL, BOOL, "X", IN_DETAIL(IN_TABLE), NO_API)
 
@@ -47,11 +47,12 @@ static void assert_encoding(bool typed, struct bytes expected)
 	buffer_fini(&encoded);
 }
 
-static void older_clients_get_text_and_no_new_columns(void **state)
+static void untyped_listing_has_text_and_no_client_columns(void **state)
 {
 	(void)state;
-	assert_encoding(false,
-			BYTES("\225\221\242+A\221\221\2451m 1s\300\221\241D\221\221\221\007"));
+	assert_encoding(
+		false,
+		BYTES("\225\222\242+A\241N\221\222\2451m 1s\303\300\221\241D\221\221\221\007"));
 }
 
 static void typed_cells_round_trip(void **state)
@@ -107,7 +108,7 @@ static void request_keeps_the_flag_beside_role_and_token(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(older_clients_get_text_and_no_new_columns),
+		cmocka_unit_test(untyped_listing_has_text_and_no_client_columns),
 		cmocka_unit_test(typed_cells_round_trip),
 		cmocka_unit_test(malformed_typed_cells_are_refused),
 		cmocka_unit_test(request_keeps_the_flag_beside_role_and_token),

@@ -80,8 +80,11 @@ static void a_worker_speaks_for_itself_only(void **state)
 {
 	struct world *w = world_open(100);
 	struct peer liar = {.id = world_id(0x66), .link = 5};
-	struct attach_request a = {.node = w->worker[0].id, .slots = 4, .complete = true,
-				   .schema_version = SCHEMA_LATEST, .capabilities = EXEC_CAPS_ALWAYS};
+	struct attach_request a = {.node = w->worker[0].id,
+				   .slots = 4,
+				   .complete = true,
+				   .schema_version = SCHEMA_LATEST,
+				   .capabilities = EXEC_CAPS_ALWAYS};
 	struct buffer b;
 
 	(void)state;

@@ -14,7 +14,6 @@
 
 enum { JOBS = 300 };
 
-
 static struct job job_number(uint32_t n, enum job_state state)
 {
 	struct job job = {.state = state,

@@ -11,7 +11,6 @@
 #include "sched/director/model/tailq.h"
 #include "sched/director/model/worker_table.h"
 
-
 static struct id id_number(uint32_t n)
 {
 	struct id id = {{0}};
@@ -41,9 +40,10 @@ static void beyond_its_bound_only_who_is_gone_makes_room(void **state)
 
 static void who_does_not_answer_gets_nothing_and_that_is_shown(void **state)
 {
-	struct worker_entry h = {
-		.session = WORKER_SESSION_RECONCILED, .registered = true, .slots = 4,
-		.capabilities = EXEC_CAPS_ALWAYS};
+	struct worker_entry h = {.session = WORKER_SESSION_RECONCILED,
+				 .registered = true,
+				 .slots = 4,
+				 .capabilities = EXEC_CAPS_ALWAYS};
 	char why[WORKER_ENTRY_REASON_MAX];
 	struct worker_table crew;
 

@@ -1,10 +1,7 @@
-/* The job listings: as released clients get them, and with typed cells. */
-#include "core/proto/listing_query.h"
+/* The typed cells of a job. */
 #include "sched/api/column_reader.h"
 #include "sched/api/job_columns.h"
 #include "test/unit/sched/director_talk.h"
-
-#define ALL_JOBS BYTES("\223\303\000\302")
 
 enum { DONE, FAILED, ARRAY, RUNNING, QUEUED, JOB_COUNT };
 
@@ -87,186 +84,21 @@ static struct bytes call(struct world *w, struct rpc_request request)
 	return bytes_of(answer->body, answer->len);
 }
 
-/* RPC_JOBS takes a query unless `job` is JOB_COUNT. */
-static struct bytes list(const struct fixture *f, uint8_t method, int job, bool typed)
+static struct bytes show(const struct fixture *f, int job)
 {
-	struct buffer arguments;
-	enum err err;
+	AUTO_BUFFER arguments = BUFFER_INIT(FRAME_MAX);
 
-	buffer_init(&arguments, FRAME_MAX);
-	if (method != RPC_JOBS)
-		err = job_request_encode(id_text(f->jobs[job]).s, &arguments);
-	else if (job == JOB_COUNT)
-		err = buffer_append(&arguments, ALL_JOBS);
-	else
-		err = listing_query_encode(method, ALL_JOBS, &(struct listing_query){0},
-					   &arguments);
-	assert_int_equal(err, OK);
-	const struct bytes body =
-		call(f->w, (struct rpc_request){.method = method,
-						.arguments = buffer_bytes(&arguments),
-						.typed_cells = typed});
-
-	buffer_fini(&arguments);
-	return body;
+	assert_int_equal(job_request_encode(id_text(f->jobs[job]).s, &arguments), OK);
+	return call(f->w, (struct rpc_request){.method = RPC_JOB,
+					       .arguments = buffer_bytes(&arguments),
+					       .typed_cells = true});
 }
-
-static void print_scalar(FILE *out, struct listing_cell cell)
-{
-	if (cell.kind == CELL_TEXT && cell.text.len == ID_TEXT_LEN)
-		fputs("<id>", out);
-	else if (cell.kind == CELL_TEXT)
-		fprintf(out, "'%.*s'", (int)cell.text.len, (const char *)cell.text.data);
-	else if (cell.kind == CELL_U64)
-		fprintf(out, "%llu", (unsigned long long)cell.number);
-	else
-		fputs(cell.kind == CELL_NIL    ? "-"
-		      : cell.kind != CELL_BOOL ? "?"
-		      : cell.number            ? "yes"
-					       : "no",
-		      out);
-}
-
-/* Prints the names unless `rows_only`, and then each row. A bar precedes the data columns. */
-static void print_listing(FILE *out, struct bytes encoded, bool rows_only)
-{
-	struct listing_cursor reader;
-	struct listing_cell cell, item;
-
-	assert_int_equal(listing_cursor_init(encoded, &reader), OK);
-	for (uint32_t row = rows_only; row <= reader.row_count; row++) {
-		for (uint32_t i = 0; i < reader.column_count; i++) {
-			const struct bytes name = listing_column_name(&reader, i);
-
-			fputs(i == reader.column_count - reader.data_column_count ? " | "
-			      : i                                                 ? ", "
-										  : "",
-			      out);
-			if (row == 0) {
-				fwrite(name.data, 1, name.len, out);
-				continue;
-			}
-			assert_int_equal(listing_cursor_next(&reader, &cell), OK);
-			if (cell.kind != CELL_LIST) {
-				print_scalar(out, cell);
-				continue;
-			}
-			fputc('[', out);
-			while (listing_list_next(&cell, &item)) {
-				print_scalar(out, item);
-				fputs(cell.number ? " " : "", out);
-			}
-			fputc(']', out);
-		}
-		fputc('\n', out);
-	}
-}
-
-/* Recorded from a director that predates column tables. Do not record it again: add new columns as
- * TYPED_ONLY. */
-static const char *const released[] = {
-	"ID, NAME, STATE, WORKER, ATTEMPT, CODE, AGE, +REASON, +SUBMITTED, +PRIORITY, +UID, "
-	"+UNKNOWN, +STEP, ARRAY, +OWNER, +KIND",
-	"<id>, 'true', 'queued', -, 0, -, '0s', '1 disconnected; no worker is free', "
-	"'2023-11-14T22:16:47Z', 0, 1000, no, -, -, -, -",
-	"<id>, 'a-program-with-a-very-lo', 'executing (unknown)', <id>, 1, -, '1s', 'worker "
-	"10101010-1010-1010-1010-101010101010 is unreachable; the job will be marked lost in 11"
-	" s', '2023-11-14T22:16:46Z', 7, 1000, yes, -, -, -, -",
-	"<id>, 'sweep', 'failed', -, 0, 125, '3m 24s', '3 of 4 failed', '2023-11-14T22:13:22Z',"
-	" 0, 1000, no, -, '0 wait, 0 run, 1 done, 3 failed', -, 'test'",
-	"<id>, 'true', 'failed', <id>, 1, 3, '3m 25s', '', '2023-11-14T22:13:21Z', 0, 1000, no,"
-	" -, -, -, -",
-	"<id>, 'true', 'done', <id>, 1, 0, '3m 26s', '', '2023-11-14T22:13:20Z', 0, 1000, no, "
-	"-, -, -, -",
-	"ID, NAME, STATE, WORKER, ATTEMPT, CODE, AGE, +REASON, +SUBMITTED, +PRIORITY, +UID, "
-	"+UNKNOWN, +STEP, ARRAY, +OWNER, +KIND | JOB NAME, ARGV, STATUS, WORKER ID, STEP "
-	"NUMBER, STEP COUNT, SUCCEEDED, ARRAY ID, ARRAY INDEX, ARRAY FIRST, ARRAY LAST, ARRAY "
-	"STEP, ARRAY MAX PARALLEL, ARRAY TOTAL, ARRAY WAITING, ARRAY RUNNING, ARRAY SUCCEEDED, "
-	"ARRAY FAILED, BEGAN, ENDED, LINE",
-	"<id>, 'true', 'queued', -, 0, -, '0s', '1 disconnected; no worker is free', "
-	"'2023-11-14T22:16:47Z', 0, 1000, no, -, -, -, - | -, ['true'], 'queued', -, 1, 1, -, "
-	"-, -, -, -, -, -, -, -, -, -, -, -, -, -",
-	"<id>, 'a-program-with-a-very-long-name', 'executing (unknown)', <id>, 1, -, '1s', "
-	"'worker 10101010-1010-1010-1010-101010101010 is unreachable; the job will be marked "
-	"lost in 11 s', '2023-11-14T22:16:46Z', 7, 1000, yes, -, -, -, - | -, "
-	"['a-program-with-a-very-long-name'], 'executing', <id>, 1, 1, -, -, -, -, -, -, -, -, "
-	"-, -, -, -, '2023-11-14T22:16:47Z', -, -",
-	"<id>, 'sweep', 'failed', -, 0, 125, '3m 24s', '3 of 4 failed', '2023-11-14T22:13:22Z',"
-	" 0, 1000, no, -, '0 wait, 0 run, 1 done, 3 failed', -, 'test' | 'sweep', ['echo' 'a "
-	"b'], 'failed', -, 1, 1, no, -, -, 0, 30, 10, 0, 4, 0, 0, 1, 3, "
-	"'2023-11-14T22:13:22Z', '2023-11-14T22:13:26Z', -",
-	"<id>, 'true', 'failed', <id>, 1, 3, '3m 25s', '', '2023-11-14T22:13:21Z', 0, 1000, no,"
-	" -, -, -, - | -, ['true'], 'failed', <id>, 1, 1, no, -, -, -, -, -, -, -, -, -, -, -, "
-	"'2023-11-14T22:13:22Z', '2023-11-14T22:13:22Z', -",
-	"<id>, 'true', 'done', <id>, 1, 0, '3m 26s', '', '2023-11-14T22:13:20Z', 0, 1000, no, "
-	"-, -, -, - | -, ['true'], 'done', <id>, 1, 1, yes, -, -, -, -, -, -, -, -, -, -, -, "
-	"'2023-11-14T22:13:21Z', '2023-11-14T22:13:21Z', -",
-	"ID, NAME, STATE, UNKNOWN, WORKER, ATTEMPT, CODE, SIGNAL, REASON, COMMAND, PRIORITY, ON"
-	" LOST, UID, USER, TIMEOUT, SUBMITTED, ASSIGNED, BEGAN, ENDED, OUT BYTES, ERR BYTES, "
-	"LIMITS, ARRAY, FAILED ELEMENTS, OWNER, KIND, LINE, UPLOAD BYTES, STDIN BYTES, "
-	"DOWNLOAD, CPU TIME, PEAK MEMORY | JOB NAME, ARGV, STATUS, WORKER ID, STEP NUMBER, STEP"
-	" COUNT, SUCCEEDED, ARRAY ID, ARRAY INDEX, ARRAY FIRST, ARRAY LAST, ARRAY STEP, ARRAY "
-	"MAX PARALLEL, ARRAY TOTAL, ARRAY WAITING, ARRAY RUNNING, ARRAY SUCCEEDED, ARRAY "
-	"FAILED, GROUP, SERVICE, CONSTRAINTS, TIMEOUT MS, MEMORY BYTES, CPU PERCENT, PROCESSES,"
-	" FAILED INDEXES, ARRAY INDEXES, RESOURCES, CPU TIME MS, PEAK MEMORY BYTES",
-	"<id>, '', 'failed', no, <id>, 1, 3, -, '', 'true', 0, 'fail', 1000, '', -, "
-	"'2023-11-14T22:13:21Z', '2023-11-14T22:13:21Z', '2023-11-14T22:13:22Z', "
-	"'2023-11-14T22:13:22Z', 2, 0, '', -, -, -, -, -, -, -, -, -, - | -, ['true'], "
-	"'failed', <id>, 1, 1, no, -, -, -, -, -, -, -, -, -, -, -, -, -, [], -, -, -, -, [], "
-	"-, [], -, -",
-	"<id>, 'sweep', 'failed', no, -, 0, 125, -, '3 of 4 failed', 'echo a b', 0, 'restart', "
-	"1000, '', '1m 30s', '2023-11-14T22:13:22Z', -, '2023-11-14T22:13:22Z', "
-	"'2023-11-14T22:13:26Z', 0, 0, '', "
-	"'0-30:10: 0 wait, 0 run, 1 done, 3 failed', '0-10, 30', -, 'test', -, -, -, -, -, - | "
-	"'sweep', ['echo' 'a b'], 'failed', -, 1, 1, no, -, -, 0, 30, 10, 0, 4, 0, 0, 1, 3, -, "
-	"-, [], 90000, -, -, -, [0 10 30], '0-30:10', [], -, -",
-	"<id>, '', 'executing', yes, <id>, 1, -, -, 'worker "
-	"10101010-1010-1010-1010-101010101010 is unreachable; the job will be marked lost in 11"
-	" s', 'a-program-with-a-very-long-name', 7, 'restart', 1000, '', -, "
-	"'2023-11-14T22:16:46Z', '2023-11-14T22:16:46Z', '2023-11-14T22:16:47Z', -, 0, 0, '', "
-	"-, -, -, -, -, -, -, -, -, - | -, ['a-program-with-a-very-long-name'], 'executing', "
-	"<id>, 1, 1, -, -, -, -, -, -, -, -, -, -, -, -, -, -, [], -, -, -, -, [], -, [], -, -",
-	"STEP, NAME, STATE, WORKER, ATTEMPT, CODE, TOOK, COMMAND, +BEGAN, +ENDED, +OUT BYTES, "
-	"+ERR BYTES | ARGV, WORKER ID",
-	"1, '', 'good', <id>, 1, 0, '0s', 'true', '2023-11-14T22:13:21Z', "
-	"'2023-11-14T22:13:21Z', 2, 0 | ['true'], <id>",
-	"1, '', 'failed', <id>, 1, 3, '0s', 'true', '2023-11-14T22:13:22Z', "
-	"'2023-11-14T22:13:22Z', 2, 0 | ['true'], <id>",
-	"1, '', 'failed', -, 0, 125, -, 'echo a b', -, '2023-11-14T22:13:26Z', 0, 0 | ['echo' "
-	"'a b'], -",
-	"1, '', 'executing', <id>, 1, -, -, 'a-program-with-a-very-long-name', "
-	"'2023-11-14T22:16:47Z', -, 0, 0 | ['a-program-with-a-very-long-name'], <id>",
-	"1, '', 'queued', -, 0, -, -, 'true', -, -, 0, 0 | ['true'], -",
-};
-
-static void released_clients_get_the_released_listings(void **state)
-{
-	const struct fixture *f = *state;
-	char *text, *rest;
-	size_t len;
-	FILE *out = open_memstream(&text, &len);
-
-	print_listing(out, list(f, RPC_JOBS, JOB_COUNT, false), false);
-	print_listing(out, list(f, RPC_JOBS, 0, false), false);
-	for (int job = FAILED; job <= RUNNING; job++)
-		print_listing(out, list(f, RPC_JOB, job, false), job > FAILED);
-	for (int job = 0; job < JOB_COUNT; job++)
-		print_listing(out, list(f, RPC_JOB_STEPS, job, false), job > 0);
-	assert_int_equal(fclose(out), 0);
-	rest = text;
-	for (size_t i = 0; i < sizeof(released) / sizeof(*released); i++)
-		assert_string_equal(strsep(&rest, "\n"), released[i]);
-	assert_string_equal(rest, "");
-	free(text);
-}
-
-/* --- Typed cells --- */
 
 static struct listing_cell read_detail(const struct fixture *f, int job, enum job_column id)
 {
 	struct table table;
 
-	assert_int_equal(table_decode(list(f, RPC_JOB, job, true), &table), OK);
+	assert_int_equal(table_decode(show(f, job), &table), OK);
 	const struct listing_cell cell = column_read(&table, 0, &job_columns[id]);
 
 	table_fini(&table);
@@ -288,7 +120,6 @@ static void typed_cells_are_exact(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(released_clients_get_the_released_listings),
 		cmocka_unit_test(typed_cells_are_exact),
 	};
 
