@@ -147,8 +147,7 @@ enum upgrade_verdict upgrade_check_peer(const struct upgrade_query *query, struc
 	if (level == 0 || level >= RELEASE_OLDEST_LEVEL)
 		return UPGRADE_ALLOWED;
 	snprintf(reason, UPGRADE_REASON_MAX,
-		 "the cluster runs at state level %u, and this release needs %u; remove "
-		 "max_state_level from the schedulers and " UPGRADE_REMEDY,
+		 "the cluster runs at state level %u, and this release needs %u; " LEVEL_REMEDY,
 		 (unsigned)level, RELEASE_OLDEST_LEVEL);
 	return UPGRADE_REFUSED;
 }

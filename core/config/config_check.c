@@ -407,7 +407,8 @@ static void check_store(const struct config *c, struct verdict *v)
 	if ((c->discovery & DISCOVER_STORE) && c->store == CONFIG_STORE_EMBEDDED)
 		refuse(c, SETTING_discovery, v,
 		       "discovery = store needs store = etcd or store = dynamodb");
-	if (c->max_state_level != 0 && c->max_state_level < RELEASE_OLDEST_LEVEL)
+	if ((c->role & ROLE_SCHEDULER) && c->max_state_level != 0 &&
+	    c->max_state_level < RELEASE_OLDEST_LEVEL)
 		refuse(c, SETTING_max_state_level, v,
 		       "max_state_level = %u: this release needs level %u; remove the setting once "
 		       "the "

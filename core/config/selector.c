@@ -48,13 +48,9 @@ bool selector_node_value(const struct selector_node *node, struct bytes name, st
 	else if (equals(name, "zone"))
 		*value = bytes_str(node->zone);
 	else {
-		/* An older node advertises its labels with the quotes and spaces of its file. */
 		while (config_next_item(&cursor, &label))
-			if (bytes_equal(text_plain(bytes_split(text_plain(label), '=', value)),
-					name)) {
-				*value = text_plain(*value);
+			if (bytes_equal(bytes_split(label, '=', value), name))
 				return true;
-			}
 		return false;
 	}
 	*value = text_plain(*value);

@@ -14,6 +14,11 @@
 	"finish the upgrade to " RELEASE_OLDEST_PEER                                               \
 	" first, or stop every node and start them all with " WITAN_VERSION
 
+/* The same for a cluster below RELEASE_OLDEST_LEVEL. */
+#define LEVEL_REMEDY                                                                               \
+	"`witan director -o wide` shows whether max_state_level or an absent voter holds "         \
+	"it; " UPGRADE_REMEDY
+
 #define ERROR_OLD_CLIENT                                                                           \
 	"this client is older than " RELEASE_OLDEST_PEER                                           \
 	", which the cluster no longer serves; install version " WITAN_VERSION

@@ -88,7 +88,7 @@ struct rpc_response {
 /* A request is encoded as [method, node, uid, hops, arguments as bin], a response as [code, body as
  * bin, error, optional kind]. Unknown trailing fields are skipped. On failure `out` is unchanged.
  *
- * A request with a token is [127, node, uid, hops, arguments, method, token]. 
+ * A request with a token is [127, node, uid, hops, arguments, method, token].
  *
  * A request with a key is [126, node, uid, hops, arguments, method or 127, key] and then the rest. */
 MUST_USE enum err rpc_request_encode(const struct rpc_request *request, struct buffer *out);

@@ -5,6 +5,7 @@
 #include "net/metrics.h"
 #include "net/node/credential_manager.h"
 #include "net/node/director_relay.h"
+#include "net/node/director_release.h"
 #include "net/node/enrolment.h"
 #include "net/node/event_history.h"
 #include "net/node/leave_check.h"
@@ -116,7 +117,6 @@ struct lifecycle {
 	bool is_role_undecided;      /* see embedded_is_role_undecided() */
 	bool has_failed_promotion;   /* see struct agent_role */
 	bool is_finishing;           /* likewise */
-	bool has_had_director;       /* see director_release.h */
 	bool self_restarted;         /* the previous boot ended with EXIT_RESTART */
 	uint64_t restart_allowed_us; /* earliest self-restart; UINT64_MAX while one is pending */
 	/* Leadership, as last reported by the store. */
@@ -189,6 +189,7 @@ struct node {
 	struct router *router;
 	struct director_relay director_relay;
 	struct planned_stop planned_stop;
+	struct director_release director_release;
 	struct leave_check leave_check;
 	struct member_search member_search;
 	struct node_problems problems;

@@ -352,6 +352,8 @@ static void route_notification(struct node *n, const struct event *event)
 		step_component(n, COMPONENT_STORE, event);
 		break;
 	case NOTIFY_APPLIED:
+		director_release_note_batch(n, &event->notification);
+		/* fallthrough */
 	case NOTIFY_RESTORED:
 		step_component(n, COMPONENT_CREDENTIALS, event);
 		/* fallthrough */
@@ -641,6 +643,7 @@ void node_turn(struct node *n, uint64_t now_us, uint64_t wall_us, struct outbox 
 		node_dispatch_effects(n, COMPONENT_STORE);
 		drain_queues(n);
 		lifecycle_turn(n);
+		director_release_turn(n);
 		director_relay_turn(n, apply_backoff(n));
 		node_health_turn(n);
 		node_problems_turn(n);

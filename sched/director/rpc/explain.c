@@ -136,7 +136,6 @@ void rpc_handle_plan(struct director *d, const struct rpc_request *request,
 
 	refusal = refusal ? refusal : job_layouts_validate(&submit.spec);
 	submit.spec.is_admin_exec = authorize_is_admin_exec(d, &submit.spec, &reply->caller);
-	submit.spec.is_exec |= job_spec_has_exec_options(&submit.spec);
 	refusal = refusal ? refusal : admission_check_group(d, &submit.spec, reason);
 	if (!refusal && job_spec_has_certified_constraint(&submit.spec))
 		refusal = certified_labels_check_available(d, &code);

@@ -134,7 +134,7 @@ bool job_spec_is_gang(const struct job_spec *spec)
 	return spec->nodes > 1 || spec->tasks_per_node > 1;
 }
 
-bool job_spec_has_exec_options(const struct job_spec *spec)
+static bool has_exec_options(const struct job_spec *spec)
 {
 	return spec->on_lost == ON_LOST_FAIL && spec->priority == JOB_PRIORITY_MAX &&
 	       !spec->name[0] && spec->steps.len == 0 && spec->array.step == 0 &&
@@ -158,8 +158,7 @@ static bool starts_with_node_id(struct bytes constraints)
 
 bool job_spec_is_exec(const struct job_spec *spec)
 {
-	return spec->is_exec ||
-	       (job_spec_has_exec_options(spec) && starts_with_node_id(spec->constraints));
+	return spec->is_exec || (has_exec_options(spec) && starts_with_node_id(spec->constraints));
 }
 
 uint32_t job_spec_step_count(const struct job_spec *spec)

@@ -114,8 +114,6 @@ const char *job_spec_validate(const struct job_spec *spec);
 /* Whether the job is one worker's part of `witan exec`. It preempts nothing, may run on a worker
  * that is kept for GPU jobs, and its result says nothing about the worker's health. */
 bool job_spec_is_exec(const struct job_spec *spec);
-/* In older records, only these options and a worker that is named by id identify `witan exec`. */
-bool job_spec_has_exec_options(const struct job_spec *spec);
 
 uint32_t job_spec_task_count(const struct job_spec *spec); /* at least 1 */
 /* True if it has several tasks. Each of them then counts as a step. */
