@@ -28,6 +28,11 @@ class RealManifest(unittest.TestCase):
         self.assertEqual([row.name for row in ROWS if row.is_lab and not row.page], [],
                          "put a lab's row below a feature's heading, which has page=")
 
+    def test_ci_checks_the_compatibility_promises(self):
+        names = ["frozen", "compatibility", "lab/stored-data", "lab/programs",
+                 *(row.name for row in ROWS if row.name.startswith("lab/programs-"))]
+        self.assertEqual([name for name in names if MANIFEST.rows[name].tier not in ("quick", "ci")], [])
+
     def test_each_pattern_matches_a_file(self):
         files = sorted(source_files(ROOT))
         patterns = {pattern.removeprefix("!") for row in ROWS for pattern in row.covers + row.required_for + row.inputs

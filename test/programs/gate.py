@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Checks that no program, expectation or list of names has changed without an upgrade step. See README.md.
+"""Checks that no program, expectation, list of names or fixture has changed without an upgrade step. See README.md.
 
     gate.py                       check
     gate.py add                   freeze the files that are not listed yet
@@ -14,6 +14,7 @@ from pathlib import Path
 
 FOLDER = "test/programs"
 LIST = "test/programs/frozen"
+FIXTURES = "../fixtures"  # like each name in the list, relative to FOLDER
 CHANGELOG = "debian/changelog"
 REMOVED = "removed"
 MIN_WORDS = 5
@@ -38,8 +39,9 @@ def current_hash(root: Path, name: str) -> str:
 
 
 def frozen_files(folder: Path) -> list[str]:
-    """Every file in a subfolder."""
-    return sorted(str(path.relative_to(folder)) for path in folder.glob("*/*") if path.parent.name != "__pycache__")
+    """Every file in a subfolder, here and among the fixtures."""
+    paths = [*folder.glob("*/*"), *(folder / FIXTURES).glob("*/*")]
+    return sorted(str(path.relative_to(folder)) for path in paths if path.parent.name != "__pycache__")
 
 
 def parse_list(text: str) -> dict[str, list[Line]]:
@@ -77,13 +79,24 @@ def hashes_before_newest_steps(root: Path) -> dict[str, str]:
             for name, lines in read_list(root).items() if lines[-1].version == newest}
 
 
-def step_problems(line: Line, steps: dict[str, list[str]]) -> list[str]:
-    words = line.words.split()
-    if len(words) < MIN_WORDS:
+def quoted_steps(line: Line, steps: dict[str, list[str]]) -> set[str]:
+    return {step for step in steps.get(line.version, []) if " ".join(line.words.split()) in step}
+
+
+def step_problems(line: Line, earlier: list[Line], steps: dict[str, list[str]]) -> list[str]:
+    if len(line.words.split()) < MIN_WORDS:
         return [f"{line.name}: a change needs a version and at least {MIN_WORDS} words of its upgrade step"]
-    if not any(" ".join(words) in step for step in steps.get(line.version, [])):
+    quoted = quoted_steps(line, steps)
+    if not quoted:
         return [f'{line.name}: no item under "Upgrade steps:" of {line.version} in {CHANGELOG} has "{line.words}"']
+    if any(quoted & quoted_steps(other, steps) for other in earlier if other.version == line.version):
+        return [f'{line.name}: an earlier change already quotes the step with "{line.words}"; write a new step']
     return []
+
+
+def fixture_problems(root: Path) -> list[str]:
+    return [f"release {version} has no fixtures; run test/fixtures/freeze {version}"
+            for version in list(read_steps(root))[1:] if not any((root / FOLDER / FIXTURES / version).glob("*"))]
 
 
 def file_problems(root: Path) -> list[str]:
@@ -94,34 +107,50 @@ def file_problems(root: Path) -> list[str]:
         if current_hash(root, name) != lines[-1].hash:
             problems.append(f"{name} has changed or gone. Undo that, or write an upgrade step in {CHANGELOG} and run "
                             f"{FOLDER}/gate.py change {name} 'WORDS OF THE STEP'")
-        for line in lines[1:]:
-            problems += step_problems(line, steps)
-    return problems
+        for index, line in enumerate(lines[1:], 1):
+            problems += step_problems(line, lines[:index], steps)
+    return problems + fixture_problems(root)
 
 
 def git(root: Path, *arguments: str) -> str:
     return subprocess.run(["git", "-C", root, *arguments], check=True, stdout=subprocess.PIPE, text=True).stdout
 
 
+def text_at(root: Path, commit: str, path: str) -> str:
+    """Empty if the clone lacks the commit, or the commit the file."""
+    return subprocess.run(["git", "-C", root, "show", f"{commit}:{path}"], capture_output=True, text=True).stdout
+
+
+def dating_problems(root: Path, lines: list[Line], commits: list[str]) -> list[str]:
+    """Whether the step of a file's last line is too old for it. Each line has its commit, or "" if it has none yet."""
+    line, commit = lines[-1], commits[-1]
+    steps = upgrade_steps(text_at(root, commit, CHANGELOG)) if commit else read_steps(root)
+    if line.version in list(steps)[1:]:
+        return [f"{line.name} changed after {line.version}, so its step must be in a later entry"]
+    # A file that was frozen together with its change has no earlier commit.
+    earlier = [other for other in commits if other not in (commit, "")]
+    if earlier and quoted_steps(line, upgrade_steps(text_at(root, f"{earlier[-1]}^", CHANGELOG))):
+        return [f'{line.name}: "{line.words}" is older than the previous line for this file; write a new step']
+    return []
+
+
 def history_problems(root: Path) -> list[str]:
-    """Finds edits of the list itself: a first line that was replaced, and a change under a step of a past release."""
+    """Finds a first line that was replaced, and a change under a step that was written for something earlier."""
     first_hashes: dict[str, str] = {}
     added_by: dict[tuple[str, str, str], str] = {}
-    for commit in git(root, "log", "--reverse", "--topo-order", "--diff-filter=AM", "--format=%h", "--", LIST).split():
-        for name, lines in parse_list(git(root, "show", f"{commit}:{LIST}")).items():
+    for commit in git(root, "log", "--reverse", "--topo-order", "--format=%h", "--", LIST).split():
+        for name, lines in parse_list(text_at(root, commit, LIST)).items():
             first_hashes.setdefault(name, lines[0].hash)
-            for line in lines[1:]:
+            for line in lines:
                 added_by.setdefault((name, line.hash, line.version), commit)
 
     files = read_list(root)
     problems = [f"{name} was frozen as {first}, so that must stay its first line in {LIST}"
                 for name, first in first_hashes.items() if name not in files or files[name][0].hash != first]
     for name, lines in files.items():
-        for line in lines[1:]:
-            commit = added_by.get((name, line.hash, line.version))
-            steps = upgrade_steps(git(root, "show", f"{commit}:{CHANGELOG}")) if commit else read_steps(root)
-            if line.version in list(steps)[1:]:
-                problems.append(f"{name} changed after {line.version}, so its step must be in a later entry")
+        commits = [added_by.get((name, line.hash, line.version), "") for line in lines]
+        for count in range(2, len(lines) + 1):
+            problems += dating_problems(root, lines[:count], commits[:count])
     return problems
 
 
@@ -149,7 +178,7 @@ def change(root: Path, name: str, words: str) -> list[str]:
         return [f"{name} is not in {LIST}; name it as that file does"]
     steps = read_steps(root)
     line = Line(name, current_hash(root, name), next(iter(steps)), " ".join(words.split()))
-    problems = step_problems(line, steps)
+    problems = step_problems(line, read_list(root)[name], steps)
     if not problems:
         append(root, line)
     return problems

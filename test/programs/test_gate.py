@@ -12,6 +12,9 @@ import gate
 WORDS = "run prints its greeting in capitals"
 STEP = "  Upgrade steps:\n\n  * For users:\n    - Now run prints its greeting\n      in capitals. Adapt your scripts.\n"
 NAME = "shell/run.expected"
+LATER_WORDS = "the greeting ends with a mark"
+BOTH_STEPS = f"{STEP}    - Also, {LATER_WORDS}.\n"
+FIXTURE = "../fixtures/1.0/data.json"
 
 
 class Gate(unittest.TestCase):
@@ -22,7 +25,8 @@ class Gate(unittest.TestCase):
         self.list = self.root / gate.LIST
         for folder in self.folder / "shell", self.folder / "names", self.root / "debian":
             folder.mkdir(parents=True)
-        for name in NAME, "shell/run.sh", "names/1.0":
+        for name in NAME, "shell/run.sh", "names/1.0", FIXTURE, "../fixtures/1.0/more", "../fixtures/2.0/data.json":
+            (self.folder / name).parent.mkdir(parents=True, exist_ok=True)
             (self.folder / name).write_text("hello\n")
         self.list.write_text("# A comment.\n")
         self.write_changelog({"2.0": "", "1.0": ""})
@@ -30,10 +34,13 @@ class Gate(unittest.TestCase):
         gate.git(self.root, "init", "--quiet")
         self.commit()
 
-    def commit(self):
-        gate.git(self.root, "add", ".")
+    def git(self, *arguments):
         gate.git(self.root, "-c", "user.name=a", "-c", "user.email=a@example.com", "-c", "commit.gpgsign=false",
-                 "commit", "--quiet", "--message=Change")
+                 *arguments)
+
+    def commit(self):
+        self.git("add", ".")
+        self.git("commit", "--quiet", "--allow-empty", "--message=Change")
 
     def write_changelog(self, entries):
         (self.root / gate.CHANGELOG).write_text("".join(
@@ -71,7 +78,7 @@ class Gate(unittest.TestCase):
         self.expect_pass()
 
     def test_each_kind_of_file_fails_when_changed_or_removed(self):
-        for name in NAME, "shell/run.sh", "names/1.0":
+        for name in NAME, "shell/run.sh", "names/1.0", FIXTURE:
             (self.folder / name).write_text("other\n")
             gate.add(self.root)
             self.expect_problem(f"{name} has changed or gone")
@@ -144,6 +151,68 @@ class Gate(unittest.TestCase):
         self.expect_problem("changed after 2.0")
         self.commit()
         self.expect_problem("changed after 2.0")
+
+    def test_step_covers_one_change_of_a_file(self):
+        self.edit()
+        self.change_with_step()
+        self.edit("other\n")
+        for words in WORDS, "in capitals. Adapt your scripts.":
+            self.assertIn("already quotes", "".join(gate.change(self.root, NAME, words)))
+        self.append_line("2.0")
+        self.expect_problem("already quotes")
+
+    def test_step_from_before_the_previous_line_covers_no_change(self):
+        self.write_changelog({"2.0": BOTH_STEPS, "1.0": ""})
+        self.commit()
+        self.edit()
+        self.append_line("2.0")
+        self.commit()
+        self.expect_pass()
+        self.edit("other\n")
+        self.append_line("2.0", LATER_WORDS)
+        self.expect_problem("older than the previous line")
+        self.commit()
+        self.expect_problem("older than the previous line")
+
+    def test_new_step_covers_several_files_and_may_follow_their_commit(self):
+        self.edit()
+        self.change_with_step()
+        self.commit()
+        for name in NAME, "names/1.0":
+            (self.folder / name).write_text("other\n")
+            gate.append(self.root, gate.Line(name, gate.current_hash(self.root, name), "2.0", LATER_WORDS))
+        self.commit()
+        self.commit()
+        self.write_changelog({"2.0": BOTH_STEPS, "1.0": ""})
+        self.commit()
+        self.expect_pass()
+
+    def test_file_may_be_frozen_together_with_its_change(self):
+        self.write_changelog({"2.0": STEP, "1.0": ""})
+        self.commit()
+        (self.folder / "shell/new.sh").write_text("true\n")
+        gate.add(self.root)
+        (self.folder / "shell/new.sh").write_text("false\n")
+        self.assertEqual(gate.change(self.root, "shell/new.sh", WORDS), [])
+        self.commit()
+        self.expect_pass()
+
+    def test_change_that_a_merge_records_passes_also_after_the_release(self):
+        self.git("checkout", "--quiet", "-b", "side")
+        self.write_changelog({"2.0": STEP, "1.0": ""})
+        self.commit()
+        self.git("checkout", "--quiet", "-")
+        self.git("merge", "--quiet", "--no-ff", "--no-commit", "side")
+        self.edit()
+        self.append_line("2.0")
+        self.commit()
+        self.write_changelog({"3.0": "", "2.0": STEP, "1.0": ""})
+        self.commit()
+        self.expect_pass()
+
+    def test_each_past_release_needs_fixtures(self):
+        self.write_changelog({"4.0": "", "3.0": "", "2.0": "", "1.0": ""})
+        self.expect_problem("release 3.0 has no fixtures")
 
     def test_files_are_checked_without_history(self):
         shutil.rmtree(self.root / ".git")
