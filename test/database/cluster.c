@@ -338,6 +338,7 @@ static void open_embedded(const struct cluster *c, struct cluster_node *node)
 		.snapshot_every = node->snapshot_every,
 		.wal_file_size = 4 * BATCH_MAX,
 		.schema_version = node->schema_version,
+		.schema_limit = node->schema_limit,
 	};
 	char error[200];
 
@@ -359,7 +360,8 @@ static void open_external(const struct cluster *c, struct cluster_node *node)
 		.embedded_store = node->embedded_store,
 		.election_ms = c->config.election_ms,
 		.forget_after_ms = WAIT_MAX_MS,
-		.schema_version = node->schema_version,
+		.schema_version =
+			schema_version_to_announce(node->schema_version, node->schema_limit),
 		.snapshot_every = node->snapshot_every,
 	};
 

@@ -18,6 +18,7 @@ struct cluster_node {
 	/* Read by cluster_start. */
 	struct keyring keyring;
 	uint32_t schema_version;
+	uint32_t schema_limit; /* max_state_level */
 	uint64_t snapshot_every;
 	struct id embedded_store;
 	/* Faults. */

@@ -221,6 +221,25 @@ static void schema_version_waits_for_a_stopped_old_scheduler(void **state)
 			 SCHEMA_OLDEST + 1);
 }
 
+static void limit_of_one_scheduler_holds_the_schema_version(void **state)
+{
+	struct cluster *c = *state;
+
+	for (int i = 0; i < CLUSTER_NODES; i++)
+		c->nodes[i].schema_version = SCHEMA_OLDEST + 1;
+	c->nodes[2].schema_limit = SCHEMA_OLDEST;
+	commit_oldest_level(c, cluster_start_all(c));
+	cluster_run(c, 10000);
+	assert_int_equal(cluster_await_director(c, NULL)->leader.leader.schema_version,
+			 SCHEMA_OLDEST);
+	cluster_kill(&c->nodes[2]);
+	c->nodes[2].schema_limit = 0;
+	cluster_start(c, &c->nodes[2]);
+	cluster_run(c, 20000);
+	assert_int_equal(cluster_await_director(c, NULL)->leader.leader.schema_version,
+			 SCHEMA_OLDEST + 1);
+}
+
 static void state_below_the_oldest_level_waits_only_for_live_schedulers(void **state)
 {
 	struct cluster *c = *state;
@@ -328,6 +347,7 @@ int main(void)
 		TEST(transfer_reaches_the_named_standby),
 		TEST(release_is_answered_once_even_when_isolated),
 		TEST(schema_version_waits_for_a_stopped_old_scheduler),
+		TEST(limit_of_one_scheduler_holds_the_schema_version),
 		TEST(state_below_the_oldest_level_waits_only_for_live_schedulers),
 		TEST(all_nodes_describe_the_same_store),
 		TEST(guarantees_hold_through_100_director_faults),
