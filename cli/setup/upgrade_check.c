@@ -32,11 +32,10 @@
 
 /* --- Asking one peer --- */
 
-/* `members` may be NULL. */
-static bool ask(const struct upgrade_query *query, struct addr peer, struct buffer *status,
-		struct buffer *members)
+/* Appends the response. */
+static bool ask(const struct upgrade_query *query, struct addr peer, enum rpc_method method,
+		struct bytes arguments, struct buffer *response)
 {
-	AUTO_BUFFER view = BUFFER_INIT(NODE_RPC_SMALL_MAX);
 	struct remote remote;
 	enum connect_result result =
 		remote_open(&remote, query->keyring, query->from, peer, CONNECT_TIMEOUT_MS);
@@ -45,13 +44,9 @@ static bool ask(const struct upgrade_query *query, struct addr peer, struct buff
 		result = remote_open(&remote, query->keyring, query->from, peer, ANSWER_TIMEOUT_MS);
 	if (result != CONNECT_OK)
 		return false;
-	must_ok(members_request_encode(&(struct members_request){.view = VIEW_ALL}, &view));
-	int code = remote_call(&remote, RPC_STATUS, id_none, RPC_NO_ARGUMENTS, ANSWER_TIMEOUT_MS,
-			       status);
+	const int code =
+		remote_call(&remote, method, id_none, arguments, ANSWER_TIMEOUT_MS, response);
 
-	if (code == EXIT_OK && members)
-		code = remote_call(&remote, RPC_MEMBERS, id_none, buffer_bytes(&view),
-				   ANSWER_TIMEOUT_MS, members);
 	remote_close(&remote);
 	return code == EXIT_OK;
 }
@@ -75,12 +70,14 @@ struct census {
 	uint32_t too_old_count;
 	uint32_t too_old_row;
 	uint32_t earlier_scheduler_row; /* of a scheduler that does not run this release yet */
+	uint32_t upgraded_scheduler_row;
 };
 
 static struct census take_census(const struct table *members, struct id self)
 {
 	struct census census = {.too_old_row = members->row_count,
-				.earlier_scheduler_row = members->row_count};
+				.earlier_scheduler_row = members->row_count,
+				.upgraded_scheduler_row = members->row_count};
 
 	for (uint32_t row = 0; row < members->row_count; row++) {
 		const struct table_string version = member_cell(members, row, MEMBER_VERSION);
@@ -92,25 +89,30 @@ static struct census take_census(const struct table *members, struct id self)
 			census.too_old_count++;
 			census.too_old_row = MIN(census.too_old_row, row);
 		}
-		if (strstr(member_cell(members, row, MEMBER_ROLES_TEXT).s, ROLE_TEXT_SCHEDULER) &&
-		    strverscmp(version.s, WITAN_VERSION) < 0)
+		if (!strstr(member_cell(members, row, MEMBER_ROLES_TEXT).s, ROLE_TEXT_SCHEDULER))
+			continue;
+		if (strverscmp(version.s, WITAN_VERSION) < 0)
 			census.earlier_scheduler_row = row;
+		else
+			census.upgraded_scheduler_row = row;
 	}
 	return census;
 }
 
-/* Only schedulers know the level. Returns 0 if this one does not tell. */
+/* Only schedulers know the level. Returns 0 if `row` is missing, or that node does not tell. */
 static uint64_t ask_level(const struct upgrade_query *query, const struct table *members,
 			  uint32_t row)
 {
 	AUTO_BUFFER status = BUFFER_INIT(FRAME_MAX);
 	struct addr addr;
 
-	if (addr_parse(member_cell(members, row, MEMBER_ADDRESS).s, 0, &addr) != OK)
+	if (row == members->row_count ||
+	    addr_parse(member_cell(members, row, MEMBER_ADDRESS).s, 0, &addr) != OK)
 		return 0;
 	addr = addr_with_port(addr, (uint16_t)(addr.port - (VIEW_ALL + 1) * VIEW_PORT_STEP));
 	/* A scheduler that has only just joined has no director, and an empty state. */
-	if (!ask(query, addr, &status, NULL) || !has_director(buffer_bytes(&status)))
+	if (!ask(query, addr, RPC_STATUS, RPC_NO_ARGUMENTS, &status) ||
+	    !has_director(buffer_bytes(&status)))
 		return 0;
 	return row_number(buffer_bytes(&status), 0, status_columns[STATUS_SCHEMA_VERSION].name);
 }
@@ -118,20 +120,22 @@ static uint64_t ask_level(const struct upgrade_query *query, const struct table 
 enum upgrade_verdict upgrade_check_peer(const struct upgrade_query *query, struct addr peer,
 					char reason[UPGRADE_REASON_MAX])
 {
-	AUTO_BUFFER status = BUFFER_INIT(FRAME_MAX);
+	AUTO_BUFFER view = BUFFER_INIT(NODE_RPC_SMALL_MAX);
 	AUTO_BUFFER listing = BUFFER_INIT(FRAME_MAX);
 	AUTO_TABLE members = {0};
 
-	if (!ask(query, peer, &status, &listing) ||
+	must_ok(members_request_encode(&(struct members_request){.view = VIEW_ALL}, &view));
+	if (!ask(query, peer, RPC_MEMBERS, buffer_bytes(&view), &listing) ||
 	    table_decode(buffer_bytes(&listing), &members) != OK)
 		return UPGRADE_NO_ANSWER;
 	const struct census census = take_census(&members, query->self);
-	const bool has_earlier_scheduler = census.earlier_scheduler_row < members.row_count;
 
-	/* Such a director refuses older nodes already, so this start changes nothing for them. */
-	if (has_director(buffer_bytes(&status)) && !has_earlier_scheduler)
-		return UPGRADE_ALLOWED;
 	if (census.too_old_count > 0) {
+		/* A director of this release refuses them already, so this start changes nothing. */
+		if (census.earlier_scheduler_row == members.row_count &&
+		    ask_level(query, &members, census.upgraded_scheduler_row) >=
+			    RELEASE_OLDEST_LEVEL)
+			return UPGRADE_ALLOWED;
 		snprintf(reason, UPGRADE_REASON_MAX,
 			 "%u running node(s) are older than " RELEASE_OLDEST_PEER
 			 ", such as %.63s with %.32s; " UPGRADE_REMEDY,
@@ -140,9 +144,7 @@ enum upgrade_verdict upgrade_check_peer(const struct upgrade_query *query, struc
 			 member_cell(&members, census.too_old_row, MEMBER_VERSION).s);
 		return UPGRADE_REFUSED;
 	}
-	const uint64_t level = has_earlier_scheduler
-				       ? ask_level(query, &members, census.earlier_scheduler_row)
-				       : 0;
+	const uint64_t level = ask_level(query, &members, census.earlier_scheduler_row);
 
 	if (level == 0 || level >= RELEASE_OLDEST_LEVEL)
 		return UPGRADE_ALLOWED;

@@ -127,10 +127,14 @@ static void list_keeper(const struct worker *w, struct problem_list *list)
 		problem_add(list, PROBLEM_SELF_TEST_FAILED, "", "%s", w->keeper_problem);
 	if (!w->has_keeper)
 		return;
-	if (w->self_test.result == SELF_TEST_FAILED || w->self_test.result == SELF_TEST_DEGRADED)
+	if (!w->keeper_is_outdated &&
+	    (w->self_test.result == SELF_TEST_FAILED || w->self_test.result == SELF_TEST_DEGRADED))
 		problem_add(list, PROBLEM_SELF_TEST_FAILED, "", "%s", w->self_test.detail);
 	if (w->keeper_is_old)
-		problem_add_plain(list, PROBLEM_OLD_KEEPER, "");
+		problem_add_plain(list, PROBLEM_OLD_KEEPER,
+				  w->keeper_is_outdated
+					  ? "it takes no new jobs: " KEEPER_OUTDATED_REASON
+					  : "");
 	if (!id_is_none(w->keeper_status.stuck_job))
 		problem_add(list, PROBLEM_JOB_UNKILLABLE, "",
 			    "job %.8s has ended, but a process of it has outlived SIGKILL",

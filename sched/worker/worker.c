@@ -130,6 +130,11 @@ static const char *health_problem(const struct worker *w)
 
 struct worker_health worker_health(const struct worker *w)
 {
+	struct self_test self_test = w->self_test;
+
+	/* It fails only towards the director, so that no job comes. Nothing here needs a repair. */
+	if (w->keeper_is_outdated)
+		self_test.result = SELF_TEST_NONE;
 	return (struct worker_health){.registered = w->registered,
 				      .problem = health_problem(w),
 				      .keeper_problem = w->keeper_problem,
@@ -138,7 +143,7 @@ struct worker_health worker_health(const struct worker *w)
 				      .capabilities = w->capabilities,
 				      .isolation = isolation_status(&w->isolation),
 				      .launcher_problem = w->isolation.launcher_test.detail,
-				      .self_test = w->self_test};
+				      .self_test = self_test};
 }
 
 bool worker_is_drained(const struct worker *w)

@@ -509,6 +509,11 @@ bool worker_entry_has_outdated_keeper(const struct worker_entry *worker)
 	return (worker->capabilities & EXEC_CAPS_ALWAYS) != EXEC_CAPS_ALWAYS;
 }
 
+bool worker_entry_is_too_old(const struct worker_entry *worker)
+{
+	return worker_entry_is_live(worker) && release_is_too_old(worker->version);
+}
+
 static bool is_outdated(const struct worker_table *table, const struct worker_entry *worker)
 {
 	return worker->schema_version < table->schema_version ||
@@ -563,6 +568,9 @@ static void describe_status(const struct worker_table *table, const struct worke
 	out[0] = '\0';
 	if (status == WORKER_STATUS_INCOMPATIBLE)
 		snprintf(out, WORKER_ENTRY_REASON_MAX, "%s", incompatibility(worker));
+	else if (status == WORKER_STATUS_DISCONNECTED && worker_entry_is_too_old(worker))
+		snprintf(out, WORKER_ENTRY_REASON_MAX, "it runs %s, which is refused: upgrade it",
+			 worker->version);
 	else if (status == WORKER_STATUS_DISCONNECTED && worker->keeper_problem &&
 		 worker_entry_is_live(worker))
 		snprintf(out, WORKER_ENTRY_REASON_MAX, "%s", worker->keeper_problem);

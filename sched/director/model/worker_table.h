@@ -341,6 +341,8 @@ void worker_entry_detach(struct worker_entry *worker);
 bool worker_entry_is_reconciled(const struct worker_entry *worker);
 /* For an attached worker. It then gets no new jobs. */
 bool worker_entry_has_outdated_keeper(const struct worker_entry *worker);
+/* It is running a release whose nodes are refused. */
+bool worker_entry_is_too_old(const struct worker_entry *worker);
 enum worker_status worker_entry_status(const struct worker_table *table,
 				       const struct worker_entry *worker);
 

@@ -317,6 +317,12 @@ const char *wait_reason_unreachable(const struct director *d, const struct job_e
 			 "worker %.64s was removed and came back with this job; run `witan node "
 			 "restore` or `witan node discard`",
 			 name);
+	else if (worker_entry_is_too_old(entry->worker))
+		snprintf(
+			reason, REASON_TEXT_MAX,
+			"worker %.64s runs a version that is refused, so its lease is not renewed; "
+			"upgrade it at once to keep the job",
+			name);
 	else if (entry->on_lost == ON_LOST_HOLD || expiry_us <= d->now_us)
 		snprintf(reason, REASON_TEXT_MAX,
 			 "worker %.64s %s; the job's state is unknown until it returns", name,

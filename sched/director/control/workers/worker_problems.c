@@ -115,11 +115,6 @@ static struct problem *add_held_level(const struct director *d, struct problem_l
 	return problem;
 }
 
-static bool is_too_old(const struct worker_entry *node)
-{
-	return worker_entry_is_live(node) && release_is_too_old(node->version);
-}
-
 static void list_too_old(const struct worker_entry *node, struct problem_list *list)
 {
 	char name[NAME_MAX_LEN + 1];
@@ -141,7 +136,7 @@ static void list_versions(const struct director *d, struct problem_list *list)
 	for (uint32_t i = 0; i < d->workers.count; i++) {
 		const struct worker_entry *node = d->workers.entries[i];
 
-		if (is_too_old(node))
+		if (worker_entry_is_too_old(node))
 			list_too_old(node, list);
 		else if (worker_entry_is_live(node) && (node->is_worker || node->is_scheduler) &&
 			 strcmp(node->version, WITAN_VERSION) != 0)
@@ -258,11 +253,13 @@ static void list_session(const struct director *d, const struct worker_entry *wo
 	if (has_stale_jobs(worker))
 		worker_problems_add(list, PROBLEM_STALE_JOBS, worker, "");
 	if (!is_expected(worker) || worker_entry_has_left(worker) || is_down(worker) ||
-	    is_too_old(worker))
+	    worker_entry_is_too_old(worker))
 		return;
 	if (status == WORKER_STATUS_DISCONNECTED && !is_in_maintenance(d, worker))
 		worker_problems_add(list, PROBLEM_WORKER_DISCONNECTED, worker, "");
-	if (status == WORKER_STATUS_INCOMPATIBLE)
+	/* The worker lists its old keeper itself. */
+	if (status == WORKER_STATUS_INCOMPATIBLE &&
+	    (worker->config_mismatch || !worker_entry_has_outdated_keeper(worker)))
 		worker_problems_add(list, PROBLEM_WORKER_INCOMPATIBLE, worker,
 				    worker_entry_status_reason(&d->workers, worker, reason));
 	if (status == WORKER_STATUS_CONNECTED && !worker_entry_is_reconciled(worker))
