@@ -19,6 +19,7 @@
 #include "cli/slurm/options/job_options.h"
 #include "cli/slurm/options/job_variables.h"
 #include "cli/slurm/options/placement.h"
+#include "cli/slurm/runtime/job_log.h"
 #include "cli/slurm/runtime/layout.h"
 #include "cli/slurm/runtime/process.h"
 #include "cli/slurm/runtime/step.h"
@@ -213,20 +214,14 @@ static int prepare(struct slurm_options *options, struct slurm_request *request)
 	return error ? slurm_fail("%s", error) : slurm_prepare_options(options, request);
 }
 
-int srun_run(struct slurm_options *options, const struct words *words)
+static int run_command(struct slurm_options *options, const struct words *words)
 {
-	const char *mpi = slurm_option(options, "mpi");
 	struct slurm_request request;
 
-	if (mpi && strcmp(mpi, "list") == 0) {
-		puts("MPI plugin types are...\n\tnone\n\tpmi2\n\tpmix");
-		return 0;
-	}
-	/* In a job, standard error is the job's output, unless a person has a shell there. */
-	if (getenv(SLURM_ALLOCATION_VARIABLE) && !isatty(STDERR_FILENO))
-		slurm_option_set(options, "quiet", "");
+	slurm_job_log_begin_capture();
 	const int code = prepare(options, &request);
 
+	slurm_job_log_end_capture();
 	if (code != 0)
 		return code;
 	if (options->arguments.count == 0)
@@ -239,6 +234,24 @@ int srun_run(struct slurm_options *options, const struct words *words)
 		return run_in_other_job(options, words);
 	return getenv(SLURM_ALLOCATION_VARIABLE) ? run_step(options, &request)
 						 : run_as_job(options);
+}
+
+int srun_run(struct slurm_options *options, const struct words *words)
+{
+	const char *mpi = slurm_option(options, "mpi");
+
+	if (mpi && strcmp(mpi, "list") == 0) {
+		puts("MPI plugin types are...\n\tnone\n\tpmi2\n\tpmix");
+		return 0;
+	}
+	/* In a job, standard error is the job's output, unless a person has a shell there. */
+	if (getenv(SLURM_ALLOCATION_VARIABLE) && !isatty(STDERR_FILENO))
+		slurm_job_log_start_holding();
+	const int code = run_command(options, words);
+
+	if (code != 0)
+		slurm_job_log_print_held();
+	return code;
 }
 
 int salloc_run(struct slurm_options *options)

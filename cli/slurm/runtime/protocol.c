@@ -131,7 +131,8 @@ CODEC_TABLE(step, slurm_step,
 			    FIELD_U32(total_tasks),
 			    FIELD_CUSTOM(node_names, words),
 			    FIELD_FIXED(pmix_key),
-FIELD_BOOL(is_cyclic)));
+			    FIELD_BOOL(is_cyclic)),
+	    FIELDS_IF_SET(FIELD_BIN(warnings, JOB_SIZE_MAX)));
 
 uint32_t slurm_step_rank(const struct slurm_step *step, uint32_t index_on_node)
 {

@@ -44,6 +44,7 @@ enum slurm_message_type {
 	SLURM_GATHER, /* to srun: the node's first rank. Its data for a barrier; empty at the end */
 	SLURM_GATHERED, /* from srun: the same of all nodes. The next waits for an empty answer */
 	SLURM_RESIZE,   /* from srun: a new terminal_size */
+	SLURM_WARNINGS, /* to srun: SLURM_ALL_TASKS. Lines to print if the step fails */
 };
 
 /* The body of a SLURM_SIGNAL for the script that is also for its children. */
@@ -96,8 +97,8 @@ struct slurm_payload {
 	struct bytes input;
 	struct slurm_key_file key_file;
 	struct slurm_rlimits rlimits;
-	/* Written as 0. The director counts the fields, and takes a payload without this one for that
-	 * of an unsupported client. */
+	/* Written as 0. Stored payloads with fewer fields keep old rules for dependencies; see
+	 * sched/old_data/slurm_dependencies.h. */
 	uint32_t unused;
 };
 
@@ -136,6 +137,7 @@ struct slurm_step {
 	uint32_t total_tasks;
 	struct words node_names;
 	uint8_t pmix_key[SLURM_KEY_SIZE];
+	struct bytes warnings; /* of srun, for the job's log */
 };
 
 struct bytes slurm_payload_encode(const struct slurm_payload *payload);

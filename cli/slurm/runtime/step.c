@@ -19,6 +19,7 @@
 #include "cli/session/terminal.h"
 #include "cli/slurm/mpi/step_mpi.h"
 #include "cli/slurm/runtime/connection.h"
+#include "cli/slurm/runtime/job_log.h"
 #include "cli/slurm/runtime/layout.h"
 #include "cli/slurm/runtime/process.h"
 #include "cli/slurm/runtime/rlimits.h"
@@ -351,6 +352,8 @@ static void receive_from(struct step *s, struct step_node *node)
 		return;
 	if (message.type == SLURM_INPUT_TAKEN)
 		node->holds_input = false;
+	if (message.type == SLURM_WARNINGS)
+		slurm_job_log_hold(message.body);
 	if (!runs_task(s, node, message.number))
 		return;
 	if (message.type == SLURM_EXIT && message.body.len == 4)
@@ -551,9 +554,12 @@ static int start_tasks(struct step *s)
 		.directory = directory && directory[0] == '/'
 				     ? directory
 				     : slurm_printf("%s/%s", current, directory ? directory : ""),
-		.command = s->options->arguments,
-		.environment = slurm_exported_environment(s->options)};
+		.command = s->options->arguments};
 
+	slurm_job_log_begin_capture();
+	start.environment = slurm_exported_environment(s->options);
+	slurm_job_log_end_capture();
+	start.warnings = bytes_str(slurm_job_log_held());
 	randombytes_buf(start.pmix_key, sizeof(start.pmix_key));
 	step_mpi_init(&s->mpi, s->layout.task_count, s->layout.node_count);
 	for (; start.node < s->layout.node_count; start.node++) {
@@ -572,6 +578,7 @@ static int start_tasks(struct step *s)
 		    !slurm_send(&node->connection, SLURM_START, 0, slurm_step_encode(&start)))
 			return slurm_fail("cannot start tasks on %s at %s: %s", node->node->name,
 					  addr_text(node->node->address).s, strerror(errno));
+		start.warnings = BYTES(""); /* one node logs them */
 	}
 	return 0;
 }
@@ -624,6 +631,8 @@ int slurm_step_run(const struct slurm_options *options, const struct slurm_reque
 	note_other_nodes(&s);
 	if (open_input(&s) != 0 || !open_outputs(&s) || start_tasks(&s) != 0)
 		return 1;
+	if (isatty(STDERR_FILENO)) /* its own warnings are printed already */
+		slurm_job_log_start_holding();
 	if (s.has_terminal)
 		(void)terminal_enter_raw_mode();
 	follow(&s, signal_fd);

@@ -436,6 +436,11 @@ static int report_failed_start(struct supervisor *s)
 
 /* --- Running --- */
 
+static bool is_job_of_srun(const struct supervisor *s)
+{
+	return s->payload.srun.count > 0 && strcmp(s->payload.srun.items[0], "srun") == 0;
+}
+
 static void accept_steps(struct supervisor *s, const struct pollfd *listener_fds)
 {
 	struct slurm_connection srun;
@@ -449,7 +454,7 @@ static void accept_steps(struct supervisor *s, const struct pollfd *listener_fds
 			for (uint32_t rank = 0; rank < s->shape.nodes; rank++)
 				slurm_close(&s->peers[rank]);
 			slurm_memory_prefer_as_victim(s->shape.node_memory);
-			slurm_tasks_serve(&srun, s->signal_fd, s->script);
+			slurm_tasks_serve(&srun, s->signal_fd, s->script, is_job_of_srun(s));
 			_exit(0);
 		}
 		if (pid > 0)
@@ -677,6 +682,7 @@ int supervisor_run(const struct words *command)
 	s.started_ms = keeper_clock_ms();
 	s.notice = deadline_notice_take(DEADLINE_NOTICE_FD);
 	slurm_job_log_open();
+	slurm_job_log_start_holding();
 	if (prepare(&s, command) != 0)
 		return report_failed_start(&s);
 	s.signal_fd = slurm_catch_signals();
@@ -685,6 +691,8 @@ int supervisor_run(const struct words *command)
 			return report_failed_start(&s);
 	const int status = s.rank == 0 && start_script(&s) != 0 ? W_EXITCODE(1, 0) : serve(&s);
 
+	if (s.script > 0 && s.payload.script.len > 0 && status != 0)
+		slurm_job_log_print_held();
 	/* The script may end before the keeper has noticed a kill. */
 	if (s.is_out_of_memory || slurm_memory_was_exceeded(s.shape.node_memory))
 		return end_with(report_out_of_memory(&s));

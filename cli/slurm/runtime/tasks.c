@@ -413,7 +413,8 @@ static void outlive_readers(struct tasks *t)
 	}
 }
 
-void slurm_tasks_serve(struct slurm_connection *srun, int signal_fd, pid_t script)
+void slurm_tasks_serve(struct slurm_connection *srun, int signal_fd, pid_t script,
+		       bool is_log_shown)
 {
 	struct tasks t = {.srun = srun};
 	struct slurm_message message;
@@ -427,6 +428,8 @@ void slurm_tasks_serve(struct slurm_connection *srun, int signal_fd, pid_t scrip
 	struct pollfd *fds = slurm_allocate(POLLED_COUNT(t.step.task_count), sizeof(*fds));
 
 	slurm_raise_file_limit();
+	slurm_job_log_write(t.step.warnings);
+	slurm_job_log_start_holding();
 	set_node_variables(&t.step);
 	task_input_init(&t.input, &t.step);
 	t.mpi = (struct task_mpi){&t.step, srun, .fds = fds + 2 + 3 * (size_t)t.step.task_count};
@@ -449,6 +452,10 @@ void slurm_tasks_serve(struct slurm_connection *srun, int signal_fd, pid_t scrip
 		drain_output(&t, i);
 	if (t.mpi.has_pmix)
 		pmix_host_stop();
+	const char *warnings = slurm_job_log_held();
+
+	if (warnings[0] && !is_log_shown)
+		(void)slurm_send(srun, SLURM_WARNINGS, SLURM_ALL_TASKS, bytes_str(warnings));
 	/* Closing a socket that has unread data would discard what is not yet sent. */
 	shutdown(srun->fd, SHUT_WR);
 	while (slurm_receive(srun, &message))
