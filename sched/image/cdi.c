@@ -200,7 +200,7 @@ bool cdi_add_gpus(struct binds *binds)
 	if (found)
 		extend_library_path();
 	else if (ok && needs_file)
-		report_hint("no CDI file on this worker lists the job's GPUs, so the image "
-			    "got no driver libraries; see `witan doctor` there");
+		report("warning: no CDI file on this worker lists the job's GPUs, so the image "
+		       "gets no driver libraries; see `witan doctor` there");
 	return ok;
 }
