@@ -11,7 +11,7 @@
 
 bool release_check_exempts(enum rpc_method method)
 {
-	return method == RPC_STATUS || method == RPC_STOP;
+	return method == RPC_STATUS || method == RPC_STOP || method == RPC_ABORT;
 }
 
 bool release_check_delays(const struct release_check *check, enum rpc_method method)
@@ -38,8 +38,8 @@ static void read_status(struct release_check *check, struct bytes status)
 		snprintf(check->refusal, sizeof(check->refusal),
 			 "the running node has version %s, and this program "
 			 "needs " RELEASE_OLDEST_PEER " or later; stop all nodes of the cluster "
-			 "with `witan node stop`, and start "
-			 "them again with " WITAN_VERSION,
+			 "with `systemctl stop` or SIGTERM, which leaves their jobs running, and "
+			 "start them again with " WITAN_VERSION,
 			 version);
 }
 

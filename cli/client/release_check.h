@@ -2,7 +2,7 @@
  *
  * The first request on a connection asks for the node's status. Requests that only read follow it at
  * once, and their responses become errors if the node is too old. A change waits for the status,
- * because such a node would apply it. The status and a request to stop work with any node. */
+ * because such a node would apply it. The status, stop and abort work with any node. */
 #pragma once
 
 #include "core/base/limits.h"

@@ -74,9 +74,9 @@ static enum file_verdict ask_about_file(struct client *client, char detail[PROBL
 
 /* The node may read another file than this command, or read it as another user. It handles a signal
  * by the end of the next turn of its loop, and each response takes a turn, so the third is current. */
-static int check_reload(struct client *client, int refusal_code)
+static int check_reload(struct client *client, bool has_answered, int refusal_code)
 {
-	enum file_verdict verdict = FILE_ACCEPTED;
+	enum file_verdict verdict = has_answered ? FILE_ACCEPTED : FILE_NOT_ANSWERED;
 	char detail[PROBLEM_TEXT_MAX] = "";
 
 	for (int turn = 0; turn < 3 && verdict != FILE_NOT_ANSWERED; turn++)
@@ -104,10 +104,17 @@ static int reload(struct command_context *ctx, int refusal_code)
 		return code;
 	if (getsockopt(ctx->client->fd, SOL_SOCKET, SO_PEERCRED, &peer, &len) < 0 || peer.pid <= 0)
 		return fail(EXIT_ERROR, "the node runs in another container: reload it there");
+	const bool has_answered = client_try(ctx->client, RPC_STATUS, id_none, RPC_NO_ARGUMENTS,
+					     RELOAD_TIMEOUT_MS, NULL) == EXIT_OK;
+
+	if (ctx->client->release.refusal[0])
+		return fail(refusal_code == EXIT_OK ? EXIT_OK : EXIT_ERROR, "%s%s",
+			    refusal_code == EXIT_OK ? "warning: " : "",
+			    ctx->client->release.refusal);
 	if (kill(peer.pid, SIGHUP) < 0)
 		return fail(EXIT_DENIED, "only root and the node's own user may reload it: %s",
 			    strerror(errno));
-	return check_reload(ctx->client, refusal_code);
+	return check_reload(ctx->client, has_answered, refusal_code);
 }
 
 static int run_reload(struct command_context *ctx)

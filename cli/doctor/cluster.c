@@ -118,7 +118,7 @@ static bool has_check(const struct doctor *d, const struct problem_list *list, c
 	return false;
 }
 
-/* A scheduler that is old, or that doctor asks as a guest, gives only its condition. */
+/* Without a list of problems from a scheduler, as for a guest, only its condition is known. */
 static void add_condition(const struct doctor *d, struct bytes director_status,
 			  const struct problem_list *known, struct problem_list *out)
 {

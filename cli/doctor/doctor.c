@@ -32,9 +32,13 @@ static void run_checks(struct doctor *d)
 	buffer_init(&d->reported, FRAME_MAX);
 	if (!doctor_check_named_node(d))
 		check_machine(d);
-	if (d->node_responds && d->has_director)
-		doctor_check_accounts(d);
-	doctor_check_cluster(d);
+	if (d->node_responds && d->client.release.refusal[0]) {
+		finding_skipped(&d->findings, "director", "the running node is too old to ask");
+	} else {
+		if (d->node_responds && d->has_director)
+			doctor_check_accounts(d);
+		doctor_check_cluster(d);
+	}
 	if (d->node_responds)
 		client_close(&d->client);
 	buffer_fini(&d->director_status);

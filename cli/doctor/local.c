@@ -195,6 +195,15 @@ static void describe_node(struct doctor *d, struct bytes status)
 		   (unsigned long long)d->member_count);
 }
 
+static void report_old_node(struct doctor *d, const char *version)
+{
+	finding_failed(&d->findings, "node's version",
+		       "stop all nodes of the cluster with `systemctl stop` or SIGTERM, which "
+		       "leaves their jobs running, and start them again",
+		       "%s is running, which cannot work with the installed %s", version,
+		       WITAN_VERSION);
+}
+
 static void check_node_status(struct doctor *d, struct bytes status)
 {
 	char version[VERSION_MAX_LEN + 1];
@@ -206,16 +215,11 @@ static void check_node_status(struct doctor *d, struct bytes status)
 	doctor_check_gpus(d);
 	doctor_check_running_replica(d, status);
 	check_node_address(d, status);
-	if (release_is_too_old(version)) {
-		finding_failed(&d->findings, "node's version",
-			       "stop all nodes of the cluster with `witan node stop`, and start "
-			       "them again",
-			       "%s is running, which cannot work with the installed %s", version,
-			       WITAN_VERSION);
-	} else if (strcmp(version, WITAN_VERSION) != 0) {
+	if (release_is_too_old(version))
+		report_old_node(d, version);
+	else if (strcmp(version, WITAN_VERSION) != 0)
 		finding_failed(&d->findings, "node's version", doctor_restart_command(d).s,
 			       "%s is running, but %s is installed", version, WITAN_VERSION);
-	}
 }
 
 static void report_missing_socket(struct doctor *d)
@@ -273,6 +277,7 @@ static void check_node(struct doctor *d)
 bool doctor_check_named_node(struct doctor *d)
 {
 	const struct config *config = d->config;
+	char version[VERSION_MAX_LEN + 1];
 	struct bytes status;
 
 	if (d->starter == STARTER_AGENT || config->origin[SETTING_socket] <= ORIGIN_FILE ||
@@ -287,6 +292,9 @@ bool doctor_check_named_node(struct doctor *d)
 	d->node_responds = true;
 	d->has_other_settings = true;
 	describe_node(d, status);
+	(void)row_text(status, 0, status_columns[STATUS_VERSION].name, version, sizeof(version));
+	if (release_is_too_old(version))
+		report_old_node(d, version);
 	finding_skipped(
 		&d->findings, "this machine",
 		"only the node's socket is known; set WITAN_CONFIG to its configuration file");

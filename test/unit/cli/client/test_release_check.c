@@ -121,7 +121,7 @@ static void listing_of_an_older_node_becomes_an_error(void **state)
 	answer(w, "0.5.0", 2);
 	assert_int_equal(call(w, RPC_JOBS), EXIT_ERROR);
 	assert_non_null(strstr(w->client.error, "version 0.5.0"));
-	assert_non_null(strstr(w->client.error, "witan node stop"));
+	assert_non_null(strstr(w->client.error, "systemctl stop"));
 }
 
 static void older_node_gets_no_change(void **state)
