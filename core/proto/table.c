@@ -16,7 +16,6 @@ enum err table_decode(struct bytes encoded, struct table *table)
 	*table = (struct table){.column_count = reader.column_count,
 				.data_column_count = reader.data_column_count,
 				.row_count = reader.row_count,
-				.paged = reader.paged,
 				.next = reader.next,
 				.history_start_us = reader.history_start_us};
 	for (uint32_t i = 0; i < reader.column_count; i++) {

@@ -11,10 +11,9 @@ struct table {
 	uint32_t data_column_count; /* the last columns; only JSON shows them */
 	uint32_t row_count;
 	struct listing_cell *cells; /* row-major */
-	bool paged;                 /* this and `next` are as in struct listing_cursor */
-	struct bytes next;
-	uint64_t history_start_us; /* likewise */
-	bool truncate_lines;       /* when rendering, clip lines to the terminal width */
+	struct bytes next;          /* as in struct listing_cursor */
+	uint64_t history_start_us;  /* likewise */
+	bool truncate_lines;        /* when rendering, clip lines to the terminal width */
 };
 
 /* The table borrows from `encoded`. On failure there is nothing to free. */

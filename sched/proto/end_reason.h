@@ -24,8 +24,7 @@ enum end_reason {
 	END_REASON_NO_RESULT,         /* it does not know how the attempt ended */
 	END_REASON_UNSTARTED,         /* it was stopped before its command started */
 	END_REASON_DRAINED_UNSTARTED, /* likewise, by a drain; it is always requeued */
-	/* With code 125: there was no room to unpack the job's files, so the command has not started.
-	 */
+	/* With code 125: the command has not started, for lack of room to unpack its files. */
 	END_REASON_NO_ROOM,
 	END_REASON_PROLOG_FAILED, /* a refusal */
 

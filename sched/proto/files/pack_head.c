@@ -7,12 +7,10 @@
 #include "core/base/crc.h"
 #include "core/base/must.h"
 
-#define ZSTD_FRAME_MAGIC "\x28\xb5\x2f\xfd"
-
-#define MAGIC            "witan-h1"
-#define MAGIC_SIZE       (sizeof(MAGIC) - 1)
-#define SIZE_OFFSET      MAGIC_SIZE
-#define CRC_OFFSET       (SIZE_OFFSET + 4)
+#define MAGIC       "witan-h1"
+#define MAGIC_SIZE  (sizeof(MAGIC) - 1)
+#define SIZE_OFFSET MAGIC_SIZE
+#define CRC_OFFSET  (SIZE_OFFSET + 4)
 
 struct pack_segment pack_segment_of(struct bytes content)
 {
