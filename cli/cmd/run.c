@@ -290,7 +290,7 @@ static int plan_sweep(struct command_context *ctx, struct sweep *sweep)
 		prompt_release_interrupts();
 	}
 	if (code == EXIT_OK)
-		code = sweep_make_plan(sweep,
+		code = sweep_make_plan(sweep, ctx->client,
 				       id_is_none(failed_run.job) ? NULL : &failed_run.range);
 	buffer_fini(&failed_run.range_storage);
 	return code;
@@ -386,7 +386,7 @@ static int run_job(struct command_context *ctx)
 }
 
 static const struct command_option run_options[] = {
-	LABEL_OPTION, RESULTS_OPTION, RESULTS_BY_OPTION, RESUME_OPTION, {0}};
+	LABEL_OPTION, RESULTS_OPTION, RESULTS_BY_OPTION, RESUME_OPTION, EARLIER_ROWS_OPTION, {0}};
 
 const struct command run_command = {
 	.name = "run",

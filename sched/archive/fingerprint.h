@@ -1,5 +1,5 @@
-/* Tells whether the files of a sweep have changed, without reading them: by their names, modes, sizes
- * and times, as make and rsync do. */
+/* Hashes the names, modes, sizes and times of a sweep's files. Older results directories have recorded
+ * only that, instead of their content (row_digests.h). */
 #pragma once
 
 #include <stdbool.h>

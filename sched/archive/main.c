@@ -5,8 +5,12 @@
  *                                              store an upload of up to SIZE bytes (prepare.h)
  *     witan-files reread DIRECTORY SIZE TRY FORMAT PATH...
  *                                              the same, but read the unchanged files too
+ *     witan-files digest DIRECTORY TABLE PATH...
+ *                                              hash their content (row_digests.h)
+ *     witan-files redigest DIRECTORY TABLE PATH...
+ *                                              the same, but read the unchanged files too
  *     witan-files fingerprint DIRECTORY TABLE PATH...
- *                                              tell whether they have changed (fingerprint.h)
+ *                                              hash their sizes and times (fingerprint.h)
  *     witan-files pack DIRECTORY PATH...       write an archive to stdout
  *     witan-files unpack DIRECTORY PATTERNS [START END SUBMITTED]
  *                                              read one from stdin
@@ -27,6 +31,7 @@
 #include "sched/archive/extract.h"
 #include "sched/archive/fingerprint.h"
 #include "sched/archive/prepare.h"
+#include "sched/archive/row_digests.h"
 #include "sched/archive/series.h"
 #include "sched/image/self_check.h"
 #include "sched/proto/files/job_files.h"
@@ -36,6 +41,13 @@
 static bool enter(const char *directory)
 {
 	return chdir(directory) == 0 || report("cannot enter %s: %s", directory, strerror(errno));
+}
+
+static bool digest(char **argv)
+{
+	const bool rereads = strcmp(argv[1], DIGEST_REREAD_VERB) == 0;
+
+	return enter(argv[2]) && row_digests_answer(argv + 4, argv[3], rereads);
 }
 
 static bool prepare(char **argv)
@@ -103,6 +115,9 @@ int main(int argc, char **argv)
 		self_check_exit();
 	if (argc >= 6 && (strcmp(argv[1], "prepare") == 0 || strcmp(argv[1], "reread") == 0))
 		return prepare(argv) ? EXIT_OK : EXIT_ERROR;
+	if (argc >= 4 &&
+	    (strcmp(argv[1], DIGEST_VERB) == 0 || strcmp(argv[1], DIGEST_REREAD_VERB) == 0))
+		return digest(argv) ? EXIT_OK : EXIT_ERROR;
 	if (argc >= 4 && strcmp(argv[1], FINGERPRINT_VERB) == 0)
 		return enter(argv[2]) && fingerprint_rows(argv + 4, argv[3]) ? EXIT_OK : EXIT_ERROR;
 	if (argc >= 4 && strcmp(argv[1], "pack") == 0)

@@ -142,3 +142,16 @@ int file_rows_read(const char *pattern, bool is_uploaded, struct input_table *ta
 		     skipped, first_skipped);
 	return code;
 }
+
+bool file_rows_have_columns(const struct columns *columns)
+{
+	for (uint32_t i = 0; i < COLUMN_COUNT; i++)
+		if (columns_find(columns, bytes_str(column_names[i])) == columns->count)
+			return false;
+	return true;
+}
+
+struct bytes file_rows_path(const struct columns *row)
+{
+	return row->values[columns_find(row, bytes_str(column_names[0]))];
+}

@@ -3,6 +3,7 @@
 
 #include <limits.h>
 
+#include "sched/job/arrays/columns.h"
 #include "sched/job/arrays/input_table.h"
 
 /* `pattern` is a directory, for the files in it that are not hidden, or else a shell's pattern. If the
@@ -10,3 +11,7 @@
  * column in it. Prints any error and returns the exit code. */
 int file_rows_read(const char *pattern, bool is_uploaded, struct input_table *table,
 		   char upload[PATH_MAX]);
+/* Whether a table has those three columns, in any order. */
+bool file_rows_have_columns(const struct columns *columns);
+/* The value of `path` in a row of such a table. */
+struct bytes file_rows_path(const struct columns *row);

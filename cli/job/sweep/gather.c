@@ -24,6 +24,7 @@
 #include "cli/job/sweep/element_store.h"
 #include "cli/job/sweep/element_values.h"
 #include "cli/job/sweep/results_table.h"
+#include "cli/job/sweep/sweep_inputs.h"
 #include "core/base/backoff.h"
 #include "core/base/grow.h"
 #include "core/base/must.h"
@@ -51,6 +52,7 @@ struct gatherer {
 	struct job_elements job;
 	struct gather_output *output; /* may be NULL */
 	bool is_catching_up;
+	uint64_t rerun_shared; /* see sweep_inputs_of_rerun() */
 	struct results_directory *directory;
 	struct buffer header_line;
 	struct table_inputs input_names; /* read from the header, once there is one */
@@ -244,9 +246,20 @@ static void name_inputs(struct gatherer *g, struct columns *inputs)
 		inputs->names[i] = g->input_names.columns.names[i];
 }
 
-static void write_row(struct gatherer *g, const struct job_detail *detail, struct element *element)
+/* Call before write_row(). A rerun has given its files only to the elements that had not succeeded. */
+static void record_origin(const struct gatherer *g, struct results_entry *entry)
 {
 	const struct result_origin *origin = &g->directory->header.origin;
+	const bool is_rerun = g->rerun_shared != 0 && entry->line.len > 0 && !entry->has_succeeded;
+
+	entry->origin.command = origin->command;
+	entry->origin.shared = is_rerun ? g->rerun_shared : origin->shared;
+	if (entry->origin.file_times == 0) /* otherwise the row has files of its own */
+		entry->origin.file_times = origin->file_times;
+}
+
+static void write_row(struct gatherer *g, const struct job_detail *detail, struct element *element)
+{
 	struct results_entry *entry = &element->entry;
 	struct columns inputs;
 
@@ -256,9 +269,6 @@ static void write_row(struct gatherer *g, const struct job_detail *detail, struc
 		job_detail_cell(detail, JOB_COLUMN_SUCCEEDED).number;
 	entry->values = results_values_hash(inputs.values, inputs.count);
 	entry->is_forgotten = false;
-	entry->origin.command = origin->command;
-	if (entry->origin.files == 0) /* otherwise the row has files of its own */
-		entry->origin.files = origin->files;
 	results_table_row(&detail->table, entry, &inputs, element->gap, &element->lines);
 	entry->line = buffer_bytes(&element->lines.csv);
 	entry->exact_line = buffer_bytes(&element->lines.json);
@@ -324,7 +334,14 @@ static bool visit_element(struct gatherer *g, const struct job_detail *detail,
 	element->gap = is_current ? results_gap_of_stored(entry) : GAP_HELD_BACK;
 	if (!element->has_ended) /* an earlier command may not have got that far */
 		element->needs_confirmation = is_current && entry->receipt != 0;
+	/* A save would bring back to the tables what an interrupted --resume has taken out. */
+	const bool skips_save =
+		g->is_catching_up && is_current && entry->line.len > 0 && !g->needs_save;
+
+	if (entry->line.len == 0)
+		record_origin(g, entry);
 	write_row(g, detail, element);
+	g->needs_save = !skips_save;
 	mark_ended(g, element);
 	return false;
 }
@@ -395,6 +412,7 @@ static int visit_batch(struct gatherer *g, struct batch *batch)
 		code = element_store_copy(&g->store, copies, count);
 	for (uint32_t i = 0; i < count && copied[i]->gap != GAP_COUNT; i++) {
 		copied[i]->needs_confirmation = copied[i]->entry.receipt != 0;
+		record_origin(g, &copied[i]->entry);
 		write_row(g, copies[i].detail, copied[i]);
 		mark_ended(g, copied[i]);
 	}
@@ -757,6 +775,12 @@ static void gatherer_fini(struct gatherer *g)
 	buffer_fini(&g->job.range_storage);
 }
 
+/* Of the commands that gather, only `job rerun` uploads without submitting. */
+static bool is_rerun(const struct command_line *line)
+{
+	return option_is_known(line, "--upload") && !option_is_known(line, "--resume");
+}
+
 int gather_results(const struct command_line *line, struct client *c, const char *job,
 		   struct gather_options options)
 {
@@ -781,6 +805,8 @@ int gather_results(const struct command_line *line, struct client *c, const char
 	if (code == EXIT_OK && !options.directory)
 		code = results_directory_open(&opened, option_value(line, "--results"), g.job.job,
 					      option_value(line, "--results-by"));
+	if (code == EXIT_OK && is_rerun(line))
+		g.rerun_shared = sweep_inputs_of_rerun(g.job.job);
 	if (code == EXIT_OK)
 		code = gather(&g);
 	if (g.output)

@@ -340,6 +340,7 @@ int results_directory_open(struct results_directory *d, const char *path, struct
 	if (code != EXIT_OK || d->content.len > 0)
 		return code == EXIT_OK ? complete_entries(d) : code;
 	d->header.job = job;
+	d->header.origin.command = ORIGIN_UNRECORDED;
 	code = claim(d, named_by);
 	return code == EXIT_OK ? results_directory_write_index(d, d->entries) : code;
 }
@@ -486,20 +487,22 @@ static enum err build_tables(struct bytes header, struct bytes entries, struct r
 	AUTO_RESULT_LINES forgotten;
 	struct results_entry entry;
 	const bool has_header = results_table_read_header(header, &names);
-	enum err err = buffer_append(&out->csv, header);
 
-	if (!has_header) /* no element was left to tell whether there are inputs */
-		results_table_header(&names.columns, &out->csv);
 	result_lines_init(&forgotten);
+	if (!has_header) { /* no element was left to tell whether there are inputs */
+		results_table_header(&names.columns, &forgotten.csv);
+		header = buffer_bytes(&forgotten.csv);
+	}
+	enum err err = results_table_append_header(out, header);
+
 	while (err == OK && results_index_next(&entries, &entry)) {
 		if (entry.is_forgotten) {
 			results_table_forgotten_row(entry.index, &names.columns, &forgotten);
 			entry.line = buffer_bytes(&forgotten.csv);
 			entry.exact_line = buffer_bytes(&forgotten.json);
 		}
-		err = buffer_append(&out->csv, entry.line);
-		if (err == OK)
-			err = buffer_append(&out->json, entry.exact_line);
+		if (entry.line.len > 0)
+			err = results_table_append_row(out, &entry);
 	}
 	return err;
 }
@@ -527,22 +530,31 @@ static int claim_exact_table(struct results_directory *d)
 	return results_directory_set_aside(d, RESULTS_EXACT_TABLE, &(uint32_t){0});
 }
 
-int results_directory_save(struct results_directory *d, struct bytes entries)
+int results_directory_sync(struct results_directory *d)
+{
+	return pending_syncs_flush(&d->unsynced) ? EXIT_OK : fail_on(d, "sync", "");
+}
+
+int results_directory_write_tables(const struct results_directory *d, struct bytes entries)
 {
 	AUTO_RESULT_LINES tables;
+	int code = EXIT_OK;
 
 	result_lines_init(&tables);
-	int code = claim_exact_table(d);
-
-	if (code == EXIT_OK && !pending_syncs_flush(&d->unsynced))
-		code = fail_on(d, "sync", "");
-	if (code == EXIT_OK)
-		code = results_directory_write_index(d, entries);
-	if (code != EXIT_OK)
-		return code;
 	if (build_tables(d->header.line, entries, &tables) != OK)
 		return fail(EXIT_ERROR, "out of memory");
 	if (d->header.has_exact_table)
 		code = replace_file(d, RESULTS_EXACT_TABLE, buffer_bytes(&tables.json));
 	return code == EXIT_OK ? replace_file(d, RESULTS_TABLE, buffer_bytes(&tables.csv)) : code;
+}
+
+int results_directory_save(struct results_directory *d, struct bytes entries)
+{
+	int code = claim_exact_table(d);
+
+	if (code == EXIT_OK)
+		code = results_directory_sync(d);
+	if (code == EXIT_OK)
+		code = results_directory_write_index(d, entries);
+	return code == EXIT_OK ? results_directory_write_tables(d, entries) : code;
 }

@@ -3,7 +3,7 @@
  *     results.csv          a row for each element
  *     results.jsonl        the same, with exact values
  *     NAME/                an element's files, and its `stdout` and `stderr`
- *     .replaced/NAME.N/    what NAME held before its element ran again; nothing is deleted
+ *     .replaced/NAME.N/    what NAME held before its row changed or ran again; nothing is deleted
  *     .witan-results       the index (results_index.h)
  *     .witanignore         keeps all of this out of an upload of a parent directory
  *
@@ -71,4 +71,7 @@ int results_directory_open_output(const struct results_directory *d, const char 
 void results_directory_finish(struct results_directory *d, const char *name);
 /* Make the finished elements' directories durable, and then write the index and the tables. */
 int results_directory_save(struct results_directory *d, struct bytes entries);
+/* Its three steps. */
+int results_directory_sync(struct results_directory *d);
+int results_directory_write_tables(const struct results_directory *d, struct bytes entries);
 int results_directory_write_index(const struct results_directory *d, struct bytes entries);

@@ -8,16 +8,12 @@
 #pragma once
 
 #include "cli/job/sweep/element_names.h"
+#include "cli/job/sweep/result_origin.h"
 #include "core/base/id.h"
 #include "sched/job/arrays/columns.h"
 
 /* Several times what the largest table of inputs needs. */
 #define RESULTS_INDEX_MAX (2u << 30)
-
-/* What a result came from: hashes of the command, and of the uploaded files. 0 if it is unknown. */
-struct result_origin {
-	uint64_t command, files;
-};
 
 struct results_header {
 	/* With --resume, entries may be of earlier jobs, and `job` may be id_none. */
@@ -51,6 +47,8 @@ struct results_entry {
 	bool is_cut;       /* its output has a gap */
 	bool is_forgotten; /* it left the history before it had a line */
 	struct result_origin origin;
+	uint64_t
+		kept_for; /* the result_origin_hash() of another, for which it has been kept; or 0 */
 };
 
 /* It has succeeded, and all that it has left was stored. */

@@ -30,6 +30,8 @@ enum own_column {
 #define INPUTS_POSITION ((uint32_t)OWN_STATE)
 #define CELLS_MAX       (OWN_COUNT + COLUMNS_MAX)
 #define MISSING_FILE    "no-file"
+/* It is not in the lines of the index, so that those of all releases have the same columns. */
+#define VERSION_COLUMN "sweep_version"
 
 static const char *const own_names[OWN_COUNT] = {"index",    "directory", "state",   "exit_code",
 						 "reason",   "worker",    "attempt", "started_at",
@@ -167,7 +169,7 @@ static bool is_own_name(struct bytes name)
 	for (uint32_t i = 0; i < OWN_COUNT; i++)
 		if (bytes_equal(name, bytes_str(own_names[i])))
 			return true;
-	return false;
+	return bytes_equal(name, BYTES(VERSION_COLUMN));
 }
 
 /* The caller frees the result. */
@@ -293,4 +295,35 @@ bool results_table_complete_entry(struct results_entry *entry, const struct colu
 	write_json(cells, names, true, exact_line);
 	entry->exact_line = buffer_bytes(exact_line);
 	return true;
+}
+
+/* --- The version --- */
+
+static enum err append_extended(struct buffer *out, struct bytes line, const char *old_end,
+				const char *new_end)
+{
+	const size_t cut = strlen(old_end);
+	const enum err err =
+		buffer_append(out, bytes_of(line.data, line.len > cut ? line.len - cut : 0));
+
+	return err == OK ? buffer_append(out, bytes_str(new_end)) : err;
+}
+
+enum err results_table_append_header(struct result_lines *tables, struct bytes header)
+{
+	return append_extended(&tables->csv, header, "\r\n", ",\"" VERSION_COLUMN "\"\r\n");
+}
+
+enum err results_table_append_row(struct result_lines *tables, const struct results_entry *entry)
+{
+	const struct version_text version = result_origin_version(&entry->origin);
+	char csv[64] = ",\r\n", json[64] = ",\"" VERSION_COLUMN "\":null}\n";
+
+	if (version.s[0]) {
+		snprintf(csv, sizeof(csv), ",\"%s\"\r\n", version.s);
+		snprintf(json, sizeof(json), ",\"" VERSION_COLUMN "\":\"%s\"}\n", version.s);
+	}
+	const enum err err = append_extended(&tables->csv, entry->line, "\r\n", csv);
+
+	return err == OK ? append_extended(&tables->json, entry->exact_line, "}\n", json) : err;
 }

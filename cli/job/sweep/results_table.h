@@ -1,6 +1,6 @@
 /* The lines of results.csv and results.jsonl: an element's index, directory and inputs, how it ended,
- * and why the directory lacks something of it. Both have the same columns. The first is safe for
- * spreadsheets, and the second is exact. */
+ * why the directory lacks something of it, and which version made it. Both have the same columns.
+ * The first is safe for spreadsheets, and the second is exact. */
 #pragma once
 
 #include "cli/job/sweep/results_gaps.h"
@@ -37,6 +37,10 @@ void results_table_row(const struct table *job, const struct results_entry *entr
 /* For an element of which only the index is known. */
 void results_table_forgotten_row(uint32_t index, const struct columns *names,
 				 struct result_lines *out);
+/* Add a line that the index holds to the tables, with the last column, which names the version. */
+MUST_USE enum err results_table_append_header(struct result_lines *tables, struct bytes header);
+MUST_USE enum err results_table_append_row(struct result_lines *tables,
+					   const struct results_entry *entry);
 /* Derive from an entry's line of results.csv what older records lack. The entry then borrows
  * from `exact_line`. Returns false if the line does not have these columns. */
 bool results_table_complete_entry(struct results_entry *entry, const struct columns *names,

@@ -18,11 +18,6 @@
 
 #define COLUMN_LIST_MAX 400u
 
-static const char *plural(uint32_t count)
-{
-	return count == 1 ? "" : "s";
-}
-
 static struct submit_request read_job(const struct sweep *sweep)
 {
 	struct submit_request job;
@@ -115,10 +110,11 @@ int sweep_open(struct sweep *sweep, const struct command_line *line, struct subm
 				.directory.fd = -1,
 				.header_line = BUFFER_INIT(SIZE_MAX),
 				.replaced_numbers = BUFFER_INIT(SIZE_MAX)};
-	if (!sweep->is_resumed)
-		return EXIT_OK;
-	int code = check_resumable(sweep);
+	int code = resume_read_choice(line, &sweep->earlier_rows);
 
+	if (code != EXIT_OK || !sweep->is_resumed)
+		return code;
+	code = check_resumable(sweep);
 	if (code == EXIT_OK)
 		code = results_directory_open_any(&sweep->directory,
 						  option_value(line, "--results"),
@@ -176,61 +172,50 @@ static bool has_directory(void *directory, const char *name)
 	return results_directory_has(directory, name);
 }
 
-static void warn_of_kept(const struct sweep *sweep, const struct row_group *rows, const char *fact)
+static int build_plan(struct sweep *sweep, struct sweep_request request)
 {
-	char names[ROW_GROUP_NAMES_MAX * sizeof(rows->names[0]) * 2] = "";
-
-	if (rows->count == 0)
-		return;
-	for (uint32_t i = 0; i < rows->count && i < ROW_GROUP_NAMES_MAX; i++)
-		text_append(names, sizeof(names), "%s%s", i > 0 ? ", " : "", rows->names[i]);
-	text_sanitize(names, false);
-	fail(EXIT_OK,
-	     "warning: %u kept row%s %s; to run a row again, delete its directory in %s: %s%s",
-	     rows->count, plural(rows->count), fact, sweep->directory.path, names,
-	     rows->count > ROW_GROUP_NAMES_MAX ? " and more" : "");
+	request.earlier_rows = sweep->earlier_rows;
+	sweep_plan_fini(&sweep->plan);
+	if (sweep_plan_build(&request, &sweep->plan) != OK)
+		return fail(EXIT_ERROR, "the table of results is too large");
+	sweep->start.entries = buffer_bytes(&sweep->plan.entries);
+	return EXIT_OK;
 }
 
-static void report_plan(const struct sweep *sweep)
+static int decide_plan(struct sweep *sweep, struct sweep_request request)
 {
-	const struct sweep_plan *plan = &sweep->plan;
+	int code = build_plan(sweep, request);
 
-	fail(EXIT_OK, "keeping %u row%s in %s, and running %u", plan->kept_count,
-	     plural(plan->kept_count), sweep->directory.path, plan->run_count);
-	warn_of_kept(sweep, &plan->other_command, "came from another command");
-	warn_of_kept(sweep, &plan->other_files,
-		     "came from files that have changed in size or time since");
-	warn_of_kept(sweep, &plan->unknown, "came from an unknown command and files");
-	warn_of_kept(sweep, &plan->lacking, "left no file for a --download path");
-	if (plan->unmatched_count > 0)
-		fail(EXIT_OK, "%u successful row%s that the table no longer has stay%s there too",
-		     plan->unmatched_count, plural(plan->unmatched_count),
-		     plan->unmatched_count == 1 ? "s" : "");
+	if (code != EXIT_OK || sweep->plan.undecided_count == 0)
+		return code;
+	code = resume_ask(&sweep->plan, sweep->directory.path, &sweep->earlier_rows);
+	return code == EXIT_OK ? build_plan(sweep, request) : code;
 }
 
-static int plan_rows(struct sweep *sweep, const struct job_array *range, struct bytes files,
-		     const struct job_array *followed)
+static int plan_rows(struct sweep *sweep, const struct job_array *range,
+		     const struct sweep_inputs *files, const struct job_array *followed)
 {
 	const char *option = option_value(sweep->line, "--results-by");
 	const char *named_by = option ? option : sweep->directory.header.named_by;
 	struct sweep_rows rows;
-	int code = sweep_rows_read(&rows, &sweep->submission->line_file, range, named_by, files);
+	int code = sweep_rows_read(&rows, &sweep->submission->line_file, range, named_by);
 	const struct sweep_request request = {
 		.rows = rows.rows,
 		.row_count = rows.count,
 		.has_table = rows.columns.count > 0,
 		.is_named = columns_find(&rows.columns, bytes_str(named_by)) < rows.columns.count,
-		.command = sweep->start.origin.command,
+		.coverage = files->coverage,
 		.entries = sweep->directory.entries,
 		.has_directory = has_directory,
 		.context = &sweep->directory,
 		.followed = followed};
 
-	if (code == EXIT_OK && sweep_plan_build(&request, &sweep->plan) != OK)
-		code = fail(EXIT_ERROR, "the table of results is too large");
-	sweep->start.entries = buffer_bytes(&sweep->plan.entries);
+	if (code == EXIT_OK) {
+		sweep_rows_set_origins(&rows, sweep->start.origin.command, files);
+		code = decide_plan(sweep, request);
+	}
 	if (code == EXIT_OK && sweep->is_resumed) {
-		report_plan(sweep);
+		resume_report(&sweep->plan, sweep->directory.path, request.entries.len == 0);
 		if (sweep->plan.run_count > 0)
 			code = sweep_rows_apply(&rows, &sweep->plan, sweep->submission);
 	}
@@ -253,11 +238,20 @@ static int read_directory(struct sweep *sweep)
 	return EXIT_OK;
 }
 
-int sweep_make_plan(struct sweep *sweep, const struct job_array *followed)
+static bool needs_file_times(struct bytes entries)
+{
+	struct results_entry entry;
+
+	while (results_index_next(&entries, &entry))
+		if (entry.origin.shared == 0 && entry.origin.file_times != 0)
+			return true;
+	return false;
+}
+
+int sweep_make_plan(struct sweep *sweep, struct client *c, const struct job_array *followed)
 {
 	struct submission *submission = sweep->submission;
-	AUTO_BUFFER files = BUFFER_INIT(SIZE_MAX);
-	AUTO_ROW_UPLOADS uploads = {0};
+	struct sweep_inputs files = {0};
 
 	if (!option_is_set(sweep->line, "--results") || submission->method != RPC_SUBMIT)
 		return EXIT_OK;
@@ -267,23 +261,20 @@ int sweep_make_plan(struct sweep *sweep, const struct job_array *followed)
 		spec.array.step > 0 ? spec.array
 				    : (struct job_array){.first = 1, .last = 1, .step = 1};
 
-	if (code == EXIT_OK)
-		code = file_options_read_uploads(sweep->line, &submission->uploads,
-						 &submission->line_file, &uploads);
-	if (code == EXIT_OK)
-		code = row_uploads_fingerprint(&uploads, &submission->line_file, &range, &files);
-	if (code != EXIT_OK)
-		return code;
-	/* Standard input is read only when a row has to run. */
-	sweep->start.origin.command =
-		option_is_set(sweep->line, "--stdin") ? 0 : sweep_hash_command(&spec);
-	sweep->start.origin.files = uploads.own.len == 0 ? get_u64(files.data) : 0;
+	sweep->start.origin.command = sweep_hash_command(&spec);
 	sweep->start.settings = sweep_hash_settings(&spec);
-	if (!sweep->is_resumed && uploads.own.len == 0)
-		return EXIT_OK;
 	if (sweep->start.settings != sweep->directory.header.settings)
 		followed = NULL;
-	return plan_rows(sweep, &range, buffer_bytes(&files), followed);
+	if (code == EXIT_OK && option_is_set(sweep->line, "--stdin"))
+		code = sweep_inputs_add_stdin(sweep->line, c, &sweep->start.origin.command);
+	if (code == EXIT_OK)
+		code = sweep_inputs_read(sweep->line, submission, &spec, &range,
+					 needs_file_times(sweep->directory.entries), &files);
+	sweep->start.origin.shared = files.shared;
+	if (code == EXIT_OK && (sweep->is_resumed || files.own.len > 0))
+		code = plan_rows(sweep, &range, &files, followed);
+	sweep_inputs_fini(&files);
+	return code;
 }
 
 /* --- Recording --- */
@@ -296,10 +287,13 @@ static void begin_header(struct sweep *sweep)
 	header->line = buffer_bytes(&sweep->header_line);
 }
 
-static int set_aside_unmatched(struct sweep *sweep)
+static int set_aside_outdated(struct sweep *sweep)
 {
 	struct bytes rest = buffer_bytes(&sweep->plan.set_aside);
-	int code = EXIT_OK;
+
+	if (rest.len == 0)
+		return EXIT_OK;
+	int code = results_directory_write_tables(&sweep->directory, sweep->start.entries);
 
 	while (rest.len > 0 && code == EXIT_OK) {
 		uint8_t encoded[sizeof(uint32_t)];
@@ -311,17 +305,21 @@ static int set_aside_unmatched(struct sweep *sweep)
 		put_u32(encoded, number);
 		buffer_must_append(&sweep->replaced_numbers, bytes_of(encoded, sizeof(encoded)));
 	}
-	return code;
+	return code == EXIT_OK ? results_directory_sync(&sweep->directory) : code;
 }
 
-static void put_back_unmatched(struct sweep *sweep)
+/* The index must be the earlier one again. */
+static void put_back_outdated(struct sweep *sweep)
 {
 	struct bytes rest = buffer_bytes(&sweep->plan.set_aside);
 
+	if (rest.len == 0)
+		return;
 	for (size_t i = 0; i < sweep->replaced_numbers.len; i += sizeof(uint32_t))
 		results_directory_put_back(&sweep->directory,
 					   (const char *)bytes_split(rest, '\0', &rest).data,
 					   get_u32(sweep->replaced_numbers.data + i));
+	(void)results_directory_write_tables(&sweep->directory, sweep->directory.entries);
 }
 
 /* A key that is still pending is used again, so that the cluster finds the job if it has it. */
@@ -348,12 +346,10 @@ int sweep_record_plan(struct sweep *sweep)
 	int code = request_replace(&submission->request, &job);
 
 	if (code == EXIT_OK)
-		code = set_aside_unmatched(sweep);
-	if (code == EXIT_OK)
-		code = results_directory_write_index(&sweep->directory, sweep->start.entries);
-	if (code != EXIT_OK)
-		put_back_unmatched(sweep);
-	return code;
+		code = set_aside_outdated(sweep);
+	return code == EXIT_OK
+		       ? results_directory_write_index(&sweep->directory, sweep->start.entries)
+		       : code;
 }
 
 /* The key is taken if an earlier command's job has arrived since find_unanswered_job(). */
@@ -364,14 +360,14 @@ static void restore_index(struct sweep *sweep, struct client *c)
 		sweep->earlier_header.pending_key[0] && c->error_kind == RPC_ERROR_CONFLICT;
 
 	d->header = sweep->earlier_header;
-	put_back_unmatched(sweep);
 	if (is_key_taken)
 		fail(EXIT_OK,
 		     "an interrupted command has submitted a job for %s; repeat this command to "
 		     "follow it",
 		     d->path);
 	d->header.is_resumed = d->header.is_resumed || id_is_none(d->header.job);
-	(void)results_directory_write_index(d, d->entries);
+	if (results_directory_write_index(d, d->entries) == EXIT_OK)
+		put_back_outdated(sweep);
 }
 
 int sweep_record_submission(struct sweep *sweep, struct client *c, int code, struct id job)
@@ -406,7 +402,7 @@ int sweep_finish_without_job(struct sweep *sweep)
 	begin_header(sweep);
 	if (sweep->plan.set_aside.len > 0) /* gathering the job again would bring those rows back */
 		d->header.job = id_none;
-	const int code = set_aside_unmatched(sweep);
+	const int code = set_aside_outdated(sweep);
 
 	return code == EXIT_OK ? results_directory_save(d, sweep->start.entries) : code;
 }

@@ -152,6 +152,18 @@ static enum err match_rows(struct planner *p)
 	return err;
 }
 
+static void add_to_group(struct row_group *group, const struct results_entry *entry)
+{
+	if (group->count < ROW_GROUP_NAMES_MAX)
+		memcpy(group->names[group->count], entry->name, sizeof(entry->name));
+	group->count++;
+}
+
+static void set_aside(struct planner *p, const struct results_entry *entry)
+{
+	buffer_must_append(&p->plan->set_aside, bytes_of(entry->name, strlen(entry->name) + 1));
+}
+
 static void give_up_unmatched(struct planner *p)
 {
 	uint32_t kept = 0;
@@ -159,16 +171,14 @@ static void give_up_unmatched(struct planner *p)
 	for (uint32_t i = 0; i < p->count; i++) {
 		const struct slot *slot = &p->slots[i];
 		const struct results_entry entry = entry_of(slot);
-		const bool is_unmatched = slot->row == NONE && p->request->has_table;
-		const bool has_result = slot->has_succeeded &&
-					p->request->has_directory(p->request->context, entry.name);
 
-		if (is_unmatched && !has_result) {
-			buffer_must_append(&p->plan->set_aside,
-					   bytes_of(entry.name, strlen(entry.name) + 1));
+		if (slot->row == NONE && p->request->has_table) {
+			set_aside(p, &entry);
+			if (slot->has_succeeded &&
+			    p->request->has_directory(p->request->context, entry.name))
+				add_to_group(&p->plan->removed, &entry);
 			continue;
 		}
-		p->plan->unmatched_count += is_unmatched;
 		(void)element_names_reserve(&p->names, entry.name);
 		p->slots[kept++] = *slot;
 	}
@@ -248,82 +258,114 @@ static bool add_index(struct planner *p, uint32_t index)
 	return true;
 }
 
-static void add_to_group(struct row_group *group, const struct results_entry *entry)
+static enum origin_match compare_origin(const struct planner *p, const struct results_entry *entry,
+					const struct sweep_row *row)
 {
-	if (group->count < ROW_GROUP_NAMES_MAX)
-		memcpy(group->names[group->count], entry->name, sizeof(entry->name));
-	group->count++;
-}
-
-static void count_kept(struct planner *p, const struct results_entry *entry,
-		       const struct sweep_row *row)
-{
-	const struct result_origin *origin = &entry->origin;
-
-	p->plan->kept_count++;
-	if (entry->lacks_path)
-		add_to_group(&p->plan->lacking, entry);
-	if (origin->command == 0 || origin->files == 0 || p->request->command == 0)
-		add_to_group(&p->plan->unknown, entry);
-	else if (origin->command != p->request->command)
-		add_to_group(&p->plan->other_command, entry);
-	else if (origin->files != row->files)
-		add_to_group(&p->plan->other_files, entry);
+	return result_origin_compare(&entry->origin, entry->kept_for != 0, &row->origin,
+				     p->request->coverage);
 }
 
 /* The same command and files would leave the same path without a file again. But if all rows lack one,
  * the run has failed (results_gaps_report()). */
 static bool has_result(const struct planner *p, const struct results_entry *entry,
-		       const struct sweep_row *row)
+		       enum origin_match match)
 {
-	const struct sweep_request *request = p->request;
-	const bool may_lack_path = p->has_all_paths && request->command != 0 &&
-				   entry->origin.command == request->command &&
-				   entry->origin.files == row->files;
+	const bool may_lack_path = p->has_all_paths && match == ORIGIN_SAME;
 
 	return results_entry_is_complete(entry) && (!entry->lacks_path || may_lack_path) &&
-	       request->has_directory(request->context, entry->name);
+	       p->request->has_directory(p->request->context, entry->name);
+}
+
+static bool may_keep(const struct planner *p, enum origin_match match)
+{
+	return match == ORIGIN_SAME ||
+	       (match != ORIGIN_OTHER_INPUT && p->request->earlier_rows != EARLIER_ROWS_REPEAT);
+}
+
+/* The entry goes on naming the version that made it, but the same question is not asked twice. */
+static void keep_row(struct planner *p, struct results_entry *entry, const struct sweep_row *row,
+		     enum origin_match match)
+{
+	p->plan->kept_count++;
+	if (entry->lacks_path)
+		add_to_group(&p->plan->lacking, entry);
+	if (match == ORIGIN_SAME) {
+		entry->origin.shared = row->origin.shared;
+		entry->origin.own = row->origin.own;
+		return;
+	}
+	const uint64_t present = result_origin_hash(&row->origin);
+
+	if (entry->kept_for == present)
+		return;
+	entry->kept_for = present;
+	if (row->origin.own != ORIGIN_UNREADABLE)
+		entry->origin.own = row->origin.own;
+	add_to_group(&p->plan->kept[match], entry);
+	if (match != ORIGIN_ASSUMED && p->request->earlier_rows == EARLIER_ROWS_UNDECIDED)
+		p->plan->undecided_count++;
 }
 
 static bool has_just_failed(const struct planner *p, const struct results_entry *entry,
-			    const struct sweep_row *row)
+			    enum origin_match match)
 {
 	return p->request->followed && job_array_contains(p->request->followed, entry->index) &&
-	       entry->stored_attempt > 0 && !entry->has_succeeded &&
-	       entry->origin.files == row->files;
+	       entry->stored_attempt > 0 && !entry->has_succeeded && match == ORIGIN_SAME;
+}
+
+static enum run_reason reason_to_run(const struct planner *p, const struct results_entry *entry,
+				     enum origin_match match)
+{
+	if (!entry->has_succeeded)
+		return RUN_UNFINISHED;
+	if (match == ORIGIN_OTHER_INPUT)
+		return RUN_OTHER_INPUT;
+	return has_result(p, entry, match) ? RUN_OTHER_VERSION : RUN_INCOMPLETE;
+}
+
+/* A row that has to wait for another job loses its outdated result all the same. */
+static void run_row(struct planner *p, struct results_entry *entry, struct sweep_row *row,
+		    enum run_reason reason)
+{
+	struct results_entry fresh = {
+		.index = row->index, .values = row->values, .origin.own = row->origin.own};
+
+	if (reason != RUN_NEW)
+		set_aside(p, entry);
+	memcpy(fresh.name, entry->name, sizeof(fresh.name));
+	*entry = fresh;
+	row->runs = add_index(p, row->index);
+	if (!row->runs) {
+		p->plan->deferred_count++;
+		return;
+	}
+	p->plan->run_count++;
+	add_to_group(&p->plan->running[reason], entry);
 }
 
 static enum err plan_row(struct planner *p, struct results_entry *entry, struct sweep_row *row)
 {
-	const struct sweep_request *request = p->request;
+	const bool is_new = !entry->name[0];
 
 	row->index = entry->index;
 	row->runs = false;
-	if (!entry->name[0])
-		element_names_choose_by(&p->names, request->is_named, row->name, row->index,
+	if (is_new)
+		element_names_choose_by(&p->names, p->request->is_named, row->name, row->index,
 					entry->name);
 	entry->values = row->values;
 	if (!row->is_selected)
 		return OK;
-	if (has_result(p, entry, row)) {
-		count_kept(p, entry, row);
+	const enum origin_match match = compare_origin(p, entry, row);
+
+	if (has_result(p, entry, match) && may_keep(p, match)) {
+		keep_row(p, entry, row, match);
 		return results_index_add_entry(&p->plan->settled, entry);
 	}
-	if (has_just_failed(p, entry, row)) {
+	if (has_just_failed(p, entry, match)) {
 		p->plan->failed_count++;
 		return results_index_add_entry(&p->plan->settled, entry);
 	}
-	if (!add_index(p, row->index)) {
-		p->plan->deferred_count++;
-		return OK;
-	}
-	struct results_entry fresh = {
-		.index = row->index, .values = row->values, .origin.files = row->files};
-
-	memcpy(fresh.name, entry->name, sizeof(fresh.name));
-	*entry = fresh;
-	row->runs = true;
-	p->plan->run_count++;
+	run_row(p, entry, row, is_new ? RUN_NEW : reason_to_run(p, entry, match));
 	return OK;
 }
 

@@ -1,10 +1,9 @@
 /* Decides which rows of a sweep run, and under which indexes. No I/O.
  *
  * A row is known by its values and, among equal rows, by its occurrence. One that the directory has
- * keeps its index and name, and runs unless its result is complete. A new one takes its position in the
- * table as its index, or else the lowest that is free. An entry that no row matches stays if it has
- * succeeded, and otherwise gives up its index and name. So a corrected row takes the place of the one
- * that failed. */
+ * keeps its index and name, and runs unless its result is complete and current. A new one takes its
+ * position in the table as its index, or else the lowest that is free. An entry that no row matches gives
+ * up its index and name, so a corrected row takes the place of the old one. */
 #pragma once
 
 #include "cli/job/sweep/results_index.h"
@@ -15,20 +14,24 @@
 struct sweep_row {
 	uint32_t position; /* in the table, from 1; without a table, the index */
 	struct id values;
-	struct bytes name; /* the value that names its directory */
-	bool is_selected;  /* by --array */
-	uint64_t files;    /* as in struct result_origin */
+	struct bytes name;           /* the value that names its directory */
+	bool is_selected;            /* by --array */
+	struct result_origin origin; /* of a result that it gives now, if it is selected */
 	/* Set by the plan. */
 	uint32_t index;
 	bool runs;
 };
 
+/* What to do with the results of another version. */
+enum earlier_rows { EARLIER_ROWS_UNDECIDED, EARLIER_ROWS_KEEP, EARLIER_ROWS_REPEAT };
+
 struct sweep_request {
 	struct sweep_row *rows; /* by ascending position */
 	uint32_t row_count;
-	bool has_table;   /* otherwise an index is its row */
-	bool is_named;    /* by a column */
-	uint64_t command; /* as in struct result_origin */
+	bool has_table; /* otherwise an index is its row */
+	bool is_named;  /* by a column */
+	struct origin_coverage coverage;
+	enum earlier_rows earlier_rows;
 	struct bytes entries;
 	bool (*has_directory)(void *context, const char *name);
 	void *context;
@@ -45,19 +48,30 @@ struct row_group {
 	char names[ROW_GROUP_NAMES_MAX][ELEMENT_NAME_MAX + 1];
 };
 
+enum run_reason {
+	RUN_NEW,
+	RUN_OTHER_INPUT,
+	RUN_OTHER_VERSION,
+	RUN_UNFINISHED,
+	RUN_INCOMPLETE,
+	RUN_REASON_COUNT,
+};
+
 struct sweep_plan {
 	struct buffer entries;   /* the directory's from now on */
 	struct buffer indexes;   /* those that run, for job_array_parse_list() */
-	struct buffer set_aside; /* the NUL-terminated names of the entries that are given up */
+	struct buffer set_aside; /* the NUL-terminated names of the directories that are outdated */
 	struct buffer
 		settled; /* the entries of the selected rows that are kept, or have just failed */
 	uint32_t run_count;
 	uint32_t deferred_count;  /* they would run, but one array cannot have that many ranges */
 	uint32_t failed_count;    /* in the run that was followed */
 	uint32_t kept_count;      /* selected rows with a complete result */
-	uint32_t unmatched_count; /* successes that no row matches */
-	/* Among those that are kept. */
-	struct row_group other_command, other_files, unknown, lacking;
+	uint32_t undecided_count; /* of those; the plan must not be used unless this is 0 */
+	struct row_group kept[ORIGIN_MATCH_COUNT];
+	struct row_group lacking; /* kept, although it left no file for a --download path */
+	struct row_group running[RUN_REASON_COUNT];
+	struct row_group removed; /* successes that no row matches */
 };
 
 /* Call sweep_plan_fini() in either case. Fails only if the result is too large. */

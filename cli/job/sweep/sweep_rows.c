@@ -102,30 +102,18 @@ int sweep_reorder_columns(struct submission *submission, const uint32_t *order)
 
 /* --- Rows --- */
 
-/* `files` has a value for each selected row, or one for all. */
-static uint64_t take_fingerprint(struct bytes *files)
-{
-	const uint64_t fingerprint = get_u64(files->data);
-
-	if (files->len > sizeof(fingerprint))
-		*files = bytes_of(files->data + sizeof(fingerprint),
-				  files->len - sizeof(fingerprint));
-	return fingerprint;
-}
-
-static void read_indexes(struct sweep_rows *out, const struct job_array *range, struct bytes files)
+static void read_indexes(struct sweep_rows *out, const struct job_array *range)
 {
 	uint32_t index = range->first;
 
 	for (uint32_t i = 0; i < out->count; i++, index = job_array_next(range, index))
 		out->rows[i] = (struct sweep_row){.position = index,
 						  .values = results_values_hash(NULL, 0),
-						  .is_selected = true,
-						  .files = take_fingerprint(&files)};
+						  .is_selected = true};
 }
 
 static void read_table(struct sweep_rows *out, const struct line_file *inputs,
-		       const struct job_array *range, uint32_t name_column, struct bytes files)
+		       const struct job_array *range, uint32_t name_column)
 {
 	AUTO_BUFFER storage = BUFFER_INIT(LINE_LENGTH_MAX);
 	struct bytes rest = buffer_bytes(&inputs->text);
@@ -148,8 +136,6 @@ static void read_table(struct sweep_rows *out, const struct line_file *inputs,
 		*row = (struct sweep_row){.position = i + 1,
 					  .values = results_values_hash(values, out->columns.count),
 					  .is_selected = job_array_contains(range, i + 1)};
-		if (row->is_selected)
-			row->files = take_fingerprint(&files);
 		if (name_column == out->columns.count)
 			continue;
 		row->name = bytes_of(out->names.data + out->names.len, values[name_column].len);
@@ -158,7 +144,7 @@ static void read_table(struct sweep_rows *out, const struct line_file *inputs,
 }
 
 int sweep_rows_read(struct sweep_rows *out, const struct line_file *inputs,
-		    const struct job_array *range, const char *named_by, struct bytes files)
+		    const struct job_array *range, const char *named_by)
 {
 	*out = (struct sweep_rows){.names = BUFFER_INIT(SIZE_MAX)};
 	sweep_read_columns(inputs, &out->columns);
@@ -168,12 +154,25 @@ int sweep_rows_read(struct sweep_rows *out, const struct line_file *inputs,
 			    SWEEP_ROWS_MAX / 2);
 	out->rows = must_calloc(out->count, sizeof(*out->rows));
 	if (inputs->lines.count == 0) {
-		read_indexes(out, range, files);
+		read_indexes(out, range);
 		return EXIT_OK;
 	}
 	out->lines = must_calloc(out->count, sizeof(*out->lines));
-	read_table(out, inputs, range, columns_find(&out->columns, bytes_str(named_by)), files);
+	read_table(out, inputs, range, columns_find(&out->columns, bytes_str(named_by)));
 	return EXIT_OK;
+}
+
+void sweep_rows_set_origins(struct sweep_rows *rows, uint64_t command,
+			    const struct sweep_inputs *files)
+{
+	uint32_t position = 0;
+
+	for (struct sweep_row *row = rows->rows; row < rows->rows + rows->count; row++) {
+		if (!row->is_selected)
+			continue;
+		row->origin = sweep_inputs_of_row(files, position++);
+		row->origin.command = command;
+	}
 }
 
 static int arrange_lines(const struct sweep_rows *rows, struct line_file *inputs,

@@ -4,6 +4,7 @@
 
 #include "cli/base/options.h"
 #include "cli/job/submit/submission.h"
+#include "cli/job/sweep/sweep_inputs.h"
 #include "cli/job/sweep/sweep_plan.h"
 
 struct sweep_rows {
@@ -22,10 +23,12 @@ uint64_t sweep_hash_settings(const struct job_spec *spec);
 void sweep_read_columns(const struct line_file *inputs, struct columns *out);
 /* Put the columns of a table into this order: order[i] is the old position of the new column i. */
 int sweep_reorder_columns(struct submission *submission, const uint32_t *order);
-/* `named_by` is a column or "". `files` is the result of row_uploads_fingerprint(). Call
- * sweep_rows_fini() in either case. */
+/* `named_by` is a column or "". Call sweep_rows_fini() in either case. */
 int sweep_rows_read(struct sweep_rows *out, const struct line_file *inputs,
-		    const struct job_array *range, const char *named_by, struct bytes files);
+		    const struct job_array *range, const char *named_by);
+/* Give each selected row its origin. */
+void sweep_rows_set_origins(struct sweep_rows *rows, uint64_t command,
+			    const struct sweep_inputs *files);
 /* Change the job so that it runs what the plan says. The rows' lines are invalid afterwards. */
 int sweep_rows_apply(const struct sweep_rows *rows, const struct sweep_plan *plan,
 		     struct submission *submission);

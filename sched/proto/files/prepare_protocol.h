@@ -27,7 +27,12 @@ enum prepare_message {
 #define PREPARE_ROWS_FORMAT "--rows"
 #define PREPARE_ROWS_MAX    (256u << 20)
 /* This takes the same list, and answers with a 64-bit fingerprint of each row's files. */
-#define FINGERPRINT_VERB    "fingerprint"
+#define FINGERPRINT_VERB "fingerprint"
+/* So do these. They answer with 64 bits for the content of the shared files, and then for each row's
+ * own. Each value is odd, unless a file is missing or cannot be read. */
+#define DIGEST_VERB         "digest"
+#define DIGEST_REREAD_VERB  "redigest"
+#define DIGEST_UNREADABLE   2u
 
 #define PREPARE_HEADER_SIZE 5u
 #define PREPARE_MESSAGE_MAX (256u << 20)

@@ -1,0 +1,130 @@
+/* Words the groups of a plan. */
+#include "cli/job/sweep/resume_report.h"
+
+#include <stdio.h>
+#include <strings.h>
+#include <unistd.h>
+
+#include "cli/base/fail.h"
+#include "cli/base/prompt.h"
+#include "core/base/text.h"
+
+const char *const earlier_rows_choices[] = {"keep", "repeat", NULL};
+
+static const char *const run_reasons[RUN_REASON_COUNT] = {
+	[RUN_NEW] = "with new or corrected values",
+	[RUN_OTHER_INPUT] = "whose input has changed",
+	[RUN_OTHER_VERSION] = "from an earlier version",
+	[RUN_UNFINISHED] = "that failed or did not finish",
+	[RUN_INCOMPLETE] = "whose result is incomplete or was deleted",
+};
+
+static const char *const differences[ORIGIN_MATCH_COUNT] = {
+	[ORIGIN_OTHER_COMMAND] = "came from another command",
+	[ORIGIN_OTHER_SHARED] = "came from shared files that have changed since",
+	[ORIGIN_LOST_INPUT] = "came from an input that can no longer be read",
+	[ORIGIN_UNKNOWN] = "came from a command and files that were not recorded",
+};
+
+struct name_list {
+	char s[ROW_GROUP_NAMES_MAX * (ELEMENT_NAME_MAX + sizeof(", ")) + sizeof(" and more")];
+};
+
+static struct name_list list_names(const struct row_group *rows)
+{
+	struct name_list list = {""};
+
+	for (uint32_t i = 0; i < rows->count && i < ROW_GROUP_NAMES_MAX; i++)
+		text_append(list.s, sizeof(list.s), "%s%s", i > 0 ? ", " : "", rows->names[i]);
+	if (rows->count > ROW_GROUP_NAMES_MAX)
+		text_append(list.s, sizeof(list.s), " and more");
+	text_sanitize(list.s, false);
+	return list;
+}
+
+static const char *plural(uint32_t count)
+{
+	return count == 1 ? "" : "s";
+}
+
+static bool parse_choice(const char *word, enum earlier_rows *out)
+{
+	if (strcasecmp(word, "keep") == 0)
+		*out = EARLIER_ROWS_KEEP;
+	else if (strcasecmp(word, "repeat") == 0)
+		*out = EARLIER_ROWS_REPEAT;
+	else
+		return false;
+	return true;
+}
+
+int resume_read_choice(const struct command_line *line, enum earlier_rows *out)
+{
+	const char *word = option_value(line, "--earlier-rows");
+
+	*out = EARLIER_ROWS_UNDECIDED;
+	if (word && !option_is_set(line, "--resume"))
+		return fail(EXIT_USAGE, "--earlier-rows requires --resume");
+	if (word)
+		(void)parse_choice(word, out);
+	return EXIT_OK;
+}
+
+int resume_ask(const struct sweep_plan *plan, const char *directory, enum earlier_rows *out)
+{
+	char reply[64];
+
+	for (enum origin_match i = ORIGIN_OTHER_COMMAND; i < ORIGIN_MATCH_COUNT; i++) {
+		const struct row_group *rows = &plan->kept[i];
+
+		if (rows->count > 0)
+			fail(EXIT_OK, "%u row%s in %s %s: %s", rows->count, plural(rows->count),
+			     directory, differences[i], list_names(rows).s);
+	}
+	if (!isatty(STDIN_FILENO) || !isatty(STDERR_FILENO))
+		return fail(EXIT_USAGE,
+			    "nothing was submitted; add `--earlier-rows repeat` to run those rows "
+			    "again, or `--earlier-rows keep` to keep their results");
+	const int code = prompt_line("Keep their results, or repeat those rows? (keep/repeat)",
+				     reply, sizeof(reply));
+
+	if (code != EXIT_OK || parse_choice(reply, out))
+		return code;
+	return fail(EXIT_USAGE, "nothing was submitted; answer `keep` or `repeat`");
+}
+
+static void report_kept(const struct sweep_plan *plan, const char *directory)
+{
+	const struct row_group *assumed = &plan->kept[ORIGIN_ASSUMED], *lacking = &plan->lacking;
+
+	if (assumed->count > 0)
+		fail(EXIT_OK,
+		     "an earlier witan did not record all that %u row%s came from, so changes "
+		     "count "
+		     "from now on; `--earlier-rows repeat` runs them again: %s",
+		     assumed->count, plural(assumed->count), list_names(assumed).s);
+	if (lacking->count > 0)
+		fail(EXIT_OK,
+		     "warning: %u kept row%s left no file for a --download path; to run a row "
+		     "again, delete its directory in %s: %s",
+		     lacking->count, plural(lacking->count), directory, list_names(lacking).s);
+}
+
+void resume_report(const struct sweep_plan *plan, const char *directory, bool is_first)
+{
+	fail(EXIT_OK, "keeping %u row%s in %s, and running %u", plan->kept_count,
+	     plural(plan->kept_count), directory, plan->run_count);
+	for (enum run_reason i = 0; i < RUN_REASON_COUNT && !is_first; i++) {
+		const struct row_group *rows = &plan->running[i];
+
+		if (rows->count > 0)
+			fail(EXIT_OK, "running %u row%s %s: %s", rows->count, plural(rows->count),
+			     run_reasons[i], list_names(rows).s);
+	}
+	if (plan->removed.count > 0)
+		fail(EXIT_OK,
+		     "moving the result%s of %u corrected or deleted row%s to %s/.replaced: %s",
+		     plural(plan->removed.count), plan->removed.count, plural(plan->removed.count),
+		     directory, list_names(&plan->removed).s);
+	report_kept(plan, directory);
+}

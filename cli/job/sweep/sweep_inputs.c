@@ -1,0 +1,319 @@
+/* witan-files hashes what is uploaded. Files that the workers find in place are hashed here. */
+#include "cli/job/sweep/sweep_inputs.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "cli/base/fail.h"
+#include "cli/job/files/files_child.h"
+#include "cli/job/files/job_sources.h"
+#include "cli/job/submit/standard_input.h"
+#include "cli/job/sweep/file_rows.h"
+#include "cli/job/sweep/results_index.h"
+#include "core/base/bytes_ops.h"
+#include "core/os/fd.h"
+#include "sched/job/arrays/row.h"
+#include "sched/job/arrays/row_paths.h"
+#include "sched/proto/files/prepare_protocol.h"
+
+/* Files in place may add up to terabytes, so a larger one counts by its size and time. */
+#define IN_PLACE_READ_MAX (256u << 10)
+#define END_OF_PATH       bytes_of("", 1)
+
+_Static_assert(DIGEST_UNREADABLE == ORIGIN_UNREADABLE, "a digest is used as it is");
+
+static uint64_t mix(uint64_t hash, struct bytes more)
+{
+	uint8_t encoded[sizeof(hash)];
+
+	put_u64(encoded, hash);
+	return get_u64(results_values_hash((struct bytes[]){{encoded, sizeof(encoded)}, more}, 2)
+			       .b) |
+	       1;
+}
+
+static uint64_t mix_number(uint64_t hash, uint64_t number)
+{
+	uint8_t encoded[sizeof(number)];
+
+	put_u64(encoded, number);
+	return mix(hash, bytes_of(encoded, sizeof(encoded)));
+}
+
+static void append_number(struct buffer *out, uint64_t number)
+{
+	uint8_t encoded[sizeof(number)];
+
+	put_u64(encoded, number);
+	buffer_must_append(out, bytes_of(encoded, sizeof(encoded)));
+}
+
+typedef void row_visitor(void *context, const struct columns *row);
+
+static void visit_rows(const struct line_file *table, const struct job_array *range,
+		       row_visitor *visitor, void *context)
+{
+	AUTO_BUFFER values = BUFFER_INIT(LINE_LENGTH_MAX);
+	struct bytes rest = buffer_bytes(&table->text);
+	struct columns row;
+
+	columns_read(buffer_bytes(&table->columns), &row);
+	for (uint32_t number = 1; rest.len > 0; number++) {
+		const struct bytes line = bytes_split(rest, '\n', &rest);
+
+		if (job_array_contains(range, number) &&
+		    row_decode(line, row.values, row.count, &values))
+			visitor(context, &row);
+	}
+}
+
+/* --- Files in place --- */
+
+static uint64_t hash_in_place(const char *path)
+{
+	AUTO_BUFFER content = BUFFER_INIT(2 * IN_PLACE_READ_MAX);
+	struct stat st;
+
+	if (stat(path, &st) != 0 || !S_ISREG(st.st_mode))
+		return ORIGIN_UNREADABLE;
+	if (st.st_size <= IN_PLACE_READ_MAX && file_read_at(AT_FDCWD, path, &content))
+		return mix(0, buffer_bytes(&content));
+	return mix_number(mix_number((uint64_t)st.st_size, (uint64_t)st.st_mtim.tv_sec),
+			  (uint64_t)st.st_mtim.tv_nsec);
+}
+
+struct files_in_place {
+	const char *directory; /* the job's */
+	struct buffer *own;
+};
+
+/* This machine may have the files under another directory than the workers. */
+static void add_file_of_row(void *context, const struct columns *row)
+{
+	const struct files_in_place *files = context;
+	const struct bytes name = file_rows_path(row);
+	char path[PATH_MAX];
+
+	snprintf(path, sizeof(path), "%s/%.*s",
+		 bytes_has_prefix(name, BYTES("/")) ? "" : files->directory, BYTES_ARG(name));
+	uint64_t hash = hash_in_place(path);
+
+	if (hash == ORIGIN_UNREADABLE && bytes_to_string(name, path, sizeof(path)))
+		hash = hash_in_place(path);
+	append_number(files->own, hash);
+}
+
+/* A relative path is in place only if the job has a directory, and an absolute one only outside an
+ * image. */
+static void add_script(const struct job_spec *spec, struct bytes word, struct sweep_inputs *out)
+{
+	const bool is_absolute = bytes_has_prefix(word, BYTES("/"));
+	char path[PATH_MAX];
+
+	if (is_absolute ? spec->exec_options.image.reference[0] != '\0' : !spec->directory[0])
+		return;
+	snprintf(path, sizeof(path), "%s/%.*s", is_absolute ? "" : spec->directory,
+		 BYTES_ARG(word));
+	const uint64_t hash = hash_in_place(path);
+
+	if (hash == ORIGIN_UNREADABLE)
+		return;
+	out->shared = mix_number(out->shared, hash);
+	out->coverage.has_files_in_place = true;
+}
+
+/* The program if it has a path, or else its first operand, as in `python3 -u fit.py`. Other arguments
+ * may name files that the job writes. */
+static void add_script_of_command(const struct job_spec *spec, struct bytes command,
+				  struct sweep_inputs *out)
+{
+	struct unpack u;
+	uint32_t left = unpack_init_array(&u, command);
+
+	if (left-- == 0)
+		return;
+	struct bytes word = unpack_text(&u, JOB_TEXT_MAX);
+
+	if (word.len > 0 && memchr(word.data, '/', word.len))
+		add_script(spec, word, out);
+	for (; left > 0; left--) {
+		word = unpack_text(&u, JOB_TEXT_MAX);
+		if (!bytes_has_prefix(word, BYTES("-"))) {
+			add_script(spec, word, out);
+			return;
+		}
+	}
+}
+
+static void add_files_in_place(const struct line_file *table, const struct job_spec *spec,
+			       const struct job_array *range, struct sweep_inputs *out)
+{
+	const uint32_t step_count = job_spec_is_gang(spec) ? 1 : job_spec_step_count(spec);
+	struct columns columns;
+
+	for (uint32_t i = 0; i < step_count; i++)
+		add_script_of_command(spec, job_spec_step(spec, i).command, out);
+	if (spec->exec_options.image.mounts.len > 0)
+		out->shared = mix(out->shared, spec->exec_options.image.mounts);
+	columns_read(buffer_bytes(&table->columns), &columns);
+	if (spec->directory[0] && !table->path[0] && file_rows_have_columns(&columns)) {
+		out->coverage.has_files_in_place = true;
+		visit_rows(table, range, add_file_of_row,
+			   &(struct files_in_place){spec->directory, &out->own});
+	}
+}
+
+/* --- Uploads --- */
+
+struct row_paths {
+	struct bytes templates;
+	struct buffer list;
+	bool is_full;
+};
+
+static void add_to_list(struct row_paths *paths, struct bytes path)
+{
+	if (buffer_append(&paths->list, path) != OK ||
+	    buffer_append(&paths->list, END_OF_PATH) != OK)
+		paths->is_full = true;
+}
+
+/* The upload refuses a row whose value cannot be in a path. */
+static void list_row(void *context, const struct columns *row)
+{
+	struct row_paths *paths = context;
+	AUTO_BUFFER path = BUFFER_INIT(PATH_MAX);
+
+	for (struct bytes rest = paths->templates; rest.len > 0;)
+		if (!row_path_expand(bytes_split(rest, '\0', &rest), row, ROW_PATH_UPLOAD, &path) &&
+		    path.len > 0)
+			add_to_list(paths, buffer_bytes(&path));
+	add_to_list(paths, BYTES(""));
+}
+
+static int ask_helper(const struct upload_origin *shared, const char *table, bool rereads,
+		      struct bytes rows, struct buffer *answer)
+{
+	AUTO_BUFFER arguments = BUFFER_INIT(SIZE_MAX);
+	char absolute[PATH_MAX];
+	struct files_child child;
+
+	if (table[0] && realpath(table, absolute))
+		buffer_must_append(&arguments, bytes_str(absolute));
+	buffer_must_append(&arguments, END_OF_PATH);
+	buffer_must_append(&arguments, buffer_bytes(&shared->paths));
+	if (!files_child_start(&child, rereads ? DIGEST_REREAD_VERB : DIGEST_VERB,
+			       shared->directory, buffer_bytes(&arguments), FILES_CHILD_SOCKET))
+		return EXIT_ERROR;
+	files_child_send(&child, rows);
+	const bool has_answer = fd_read_all(child.fd, answer);
+
+	return files_child_finish(&child) && has_answer ? EXIT_OK : EXIT_USAGE;
+}
+
+static int add_uploads(const struct row_uploads *uploads, const struct line_file *table,
+		       const struct job_array *range, bool rereads, struct sweep_inputs *out)
+{
+	struct row_paths paths = {.templates = buffer_bytes(&uploads->own),
+				  .list = BUFFER_INIT(PREPARE_ROWS_MAX)};
+	AUTO_BUFFER answer = BUFFER_INIT(SIZE_MAX);
+	const size_t row_count = uploads->own.len > 0 ? job_array_count(range) : 0;
+
+	if (row_count > 0)
+		visit_rows(table, range, list_row, &paths);
+	const int code =
+		paths.is_full ? fail(EXIT_USAGE,
+				     "the upload paths of all rows exceed %u MiB; split the rows",
+				     PREPARE_ROWS_MAX >> 20)
+			      : ask_helper(&uploads->shared, table->path, rereads,
+					   buffer_bytes(&paths.list), &answer);
+
+	buffer_fini(&paths.list);
+	if (code != EXIT_OK)
+		return code;
+	if (answer.len != (1 + row_count) * sizeof(uint64_t))
+		return fail(EXIT_ERROR, "witan-files is of another version");
+	if (uploads->shared.paths.len > 0)
+		out->shared = mix_number(out->shared, get_u64(answer.data));
+	buffer_must_append(&out->own,
+			   bytes_of(answer.data + sizeof(uint64_t), answer.len - sizeof(uint64_t)));
+	return EXIT_OK;
+}
+
+/* --- All of them --- */
+
+#define NO_SHARED_FILES 1u
+
+int sweep_inputs_read(const struct command_line *line, const struct submission *submission,
+		      const struct job_spec *spec, const struct job_array *range,
+		      bool needs_file_times, struct sweep_inputs *out)
+{
+	const struct line_file *table = &submission->line_file;
+	AUTO_ROW_UPLOADS uploads = {0};
+	int code = file_options_read_uploads(line, &submission->uploads, table, &uploads);
+
+	*out = (struct sweep_inputs){.shared = NO_SHARED_FILES,
+				     .coverage.has_shared_uploads = uploads.shared.paths.len > 0,
+				     .own = BUFFER_INIT(SIZE_MAX),
+				     .file_times = BUFFER_INIT(SIZE_MAX)};
+	if (code == EXIT_OK && uploads.shared.paths.len + uploads.own.len > 0)
+		code = add_uploads(&uploads, table, range, option_is_set(line, "--reread"), out);
+	if (code == EXIT_OK && needs_file_times)
+		code = row_uploads_fingerprint(&uploads, table, range, &out->file_times);
+	if (code == EXIT_OK)
+		add_files_in_place(table, spec, range, out);
+	return code;
+}
+
+static uint64_t number_at(const struct buffer *numbers, size_t position)
+{
+	const size_t count = numbers->len / sizeof(uint64_t);
+
+	if (count == 0)
+		return 0;
+	return get_u64(numbers->data + (position < count ? position : 0) * sizeof(uint64_t));
+}
+
+struct result_origin sweep_inputs_of_row(const struct sweep_inputs *inputs, uint32_t position)
+{
+	return (struct result_origin){.shared = inputs->shared,
+				      .own = number_at(&inputs->own, position),
+				      .file_times = number_at(&inputs->file_times, position)};
+}
+
+void sweep_inputs_fini(struct sweep_inputs *inputs)
+{
+	buffer_fini(&inputs->own);
+	buffer_fini(&inputs->file_times);
+}
+
+int sweep_inputs_add_stdin(const struct command_line *line, struct client *c, uint64_t *command)
+{
+	struct blob_id id;
+	int fd;
+	int code = standard_input_save(line, c, &fd, &id);
+
+	if (code != EXIT_OK)
+		return code;
+	if (lseek(fd, 0, SEEK_SET) != 0 || dup2(fd, STDIN_FILENO) < 0)
+		code = fail(EXIT_ERROR, "cannot keep standard input: %s", strerror(errno));
+	close(fd);
+	*command = mix(*command, bytes_of(id.hash, sizeof(id.hash)));
+	return code;
+}
+
+uint64_t sweep_inputs_of_rerun(struct id job)
+{
+	AUTO_UPLOAD_ORIGIN origin = {.paths = BUFFER_INIT(FRAME_MAX)};
+	AUTO_BUFFER answer = BUFFER_INIT(SIZE_MAX);
+
+	if (job_sources_have_row_uploads(job) || !upload_origin_load(job, &origin) ||
+	    ask_helper(&origin, "", false, BYTES(""), &answer) != EXIT_OK ||
+	    answer.len != sizeof(uint64_t))
+		return 0;
+	return mix_number(NO_SHARED_FILES, get_u64(answer.data));
+}

@@ -1,0 +1,27 @@
+/* Hashes the files and the standard input that a sweep's results come from (result_origin.h).
+ * Functions print their errors and return the exit code. */
+#pragma once
+
+#include "cli/job/submit/submission.h"
+#include "cli/job/sweep/result_origin.h"
+
+/* Starts zeroed. */
+struct sweep_inputs {
+	uint64_t shared;
+	struct origin_coverage coverage;
+	/* 64 bits for each selected row, or one value for all. Either may be empty. */
+	struct buffer own, file_times;
+};
+
+/* `range` has the selected rows. Only entries without `shared` need the file times. */
+int sweep_inputs_read(const struct command_line *line, const struct submission *submission,
+		      const struct job_spec *spec, const struct job_array *range,
+		      bool needs_file_times, struct sweep_inputs *out);
+/* For the selected row at this position, from 0. It has no `command`. */
+struct result_origin sweep_inputs_of_row(const struct sweep_inputs *inputs, uint32_t position);
+void sweep_inputs_fini(struct sweep_inputs *inputs);
+
+/* Mix standard input into the hash of the command. It can still be read afterwards. */
+int sweep_inputs_add_stdin(const struct command_line *line, struct client *c, uint64_t *command);
+/* The `shared` of the files that `job rerun` has uploaded, or 0 if it has replaced none. */
+uint64_t sweep_inputs_of_rerun(struct id job);
