@@ -158,7 +158,7 @@ static const struct section job_sections[] = {
 	 "--on --group --affinity --resource --reserve-cpu --exclusive --processes"},
 	{"When it starts", "--at --start-at --after --after-ok --priority --preemptible"},
 	{"Sweeps and arrays", "--each-row --each --each-file --each-line --array --max-parallel "
-			      "--max-failures --results --results-by --resume"},
+			      "--max-failures --results --results-by --resume --earlier-rows"},
 	{"Multi-node jobs", "--nodes --tasks-per-node --label"},
 	{"Failures", "--retries --backoff --on-lost --checkpoint --warn-before --warn-signal"},
 	{"With --image", "--entrypoint --mount --workdir --image-user --pull"},

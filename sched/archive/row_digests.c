@@ -17,6 +17,12 @@
 #include "sched/archive/manifest.h"
 #include "sched/archive/row_list.h"
 
+/* An upload reads a file again unless its status is sure to show every change, but only for the rows
+ * that run. Here that would be all rows, as on NFS. So above this size the status is trusted, as in git,
+ * if it is older than the coarsest clock's tick. That misses only a store through an earlier mapping. */
+#define TRUSTED_SIZE_MIN  (1u << 20)
+#define TRUSTED_AGE_MIN_S 2
+
 struct known_files {
 	struct upload_index index; /* only its files are used */
 	struct id_map by_key;
@@ -87,13 +93,32 @@ static bool has_version(int fd, const struct file_version *version)
 	return memcmp(&now, version, sizeof(now)) == 0;
 }
 
+static bool is_trusted(const struct walk *walk, const struct file_version *version)
+{
+	const int64_t limit_s = walk->changes.scan_started.tv_sec - TRUSTED_AGE_MIN_S;
+
+	return version->size >= TRUSTED_SIZE_MIN && version->mtime_s < limit_s &&
+	       version->ctime_s < limit_s;
+}
+
+/* NFS caches a file's status until the file is opened. */
+static bool is_still_current(const char *path, const struct file_version *version)
+{
+	if (version->size < TRUSTED_SIZE_MIN)
+		return true;
+	AUTO_FD fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+
+	return fd >= 0 && has_version(fd, version);
+}
+
 static struct id read_file(struct walk *walk, const char *path, const struct file_version *version)
 {
 	AUTO_FD fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
 
 	if (fd < 0)
 		return id_none;
-	const bool is_covered = change_detection_covers(&walk->changes, fd, version);
+	const bool is_covered =
+		is_trusted(walk, version) || change_detection_covers(&walk->changes, fd, version);
 	const struct indexed_file file = {.version = *version, .digest = read_digest(fd)};
 
 	if (is_covered && !id_is_none(file.digest) && has_version(fd, version)) {
@@ -112,6 +137,8 @@ static struct id digest_file(struct walk *walk, const char *path, const struct s
 
 	if (seen)
 		return seen->digest;
+	if (cached && !is_still_current(path, &file.version))
+		cached = NULL;
 	if (cached)
 		upload_index_add_file(&walk->next_cache, cached);
 	file.digest = cached ? cached->digest : read_file(walk, path, &file.version);

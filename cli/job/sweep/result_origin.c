@@ -61,6 +61,8 @@ enum origin_match result_origin_compare(const struct result_origin *earlier, boo
 		return ORIGIN_LOST_INPUT;
 	if (earlier->shared != 0)
 		return ORIGIN_SAME;
+	if (earlier->file_times == 0)
+		return ORIGIN_UNKNOWN;
 	if (earlier->file_times != now->file_times)
 		return ORIGIN_OTHER_SHARED;
 	return coverage.has_files_in_place ? unrecorded : ORIGIN_SAME;
