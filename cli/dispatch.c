@@ -12,7 +12,7 @@
 #include "cli/cmd/commands.h"
 #include "cli/cmd/common.h"
 #include "cli/format/help.h"
-#include "cli/job/submit/command_warnings.h"
+#include "cli/job/submit/command_checks.h"
 
 /* --- help --- */
 
@@ -127,8 +127,8 @@ static int run_command_line(struct command_context *ctx)
 	const bool submits_job =
 		line->command->takes_job_command && option_is_known(line, "--upload");
 
-	if (submits_job)
-		command_warn_of_syntax(line);
+	if (submits_job && command_check_syntax(line) != EXIT_OK)
+		return EXIT_USAGE;
 	const int code = line->command->run(ctx);
 	const bool was_refused =
 		code == EXIT_USAGE || code == EXIT_UNAVAILABLE || code == EXIT_DENIED;

@@ -9,7 +9,7 @@
 #include "cli/job/submit/standard_input.h"
 #include "cli/job/submit/submit_options.h"
 #include "cli/job/sweep/gather.h"
-#include "cli/job/sweep/sweep_warnings.h"
+#include "cli/job/sweep/sweep_checks.h"
 #include "cli/session/terminal_job.h"
 #include "core/proto/node_rpc.h"
 #include "sched/api/jobs.h"
@@ -116,7 +116,7 @@ int command_prepare_submission(struct command_context *ctx, struct submission *s
 	int code = submit_options_encode(ctx->line, submission);
 
 	if (code == EXIT_OK) {
-		sweep_warn(ctx->line, &submission->line_file);
+		code = sweep_check(ctx->line, &submission->line_file);
 		sweep_find_unsent_file(ctx->line, &submission->line_file, ctx->unsent_input_file);
 	}
 	if (code == EXIT_OK && !id_is_none(ctx->terminal))
@@ -128,6 +128,9 @@ int command_prepare_submission(struct command_context *ctx, struct submission *s
 	if (code == EXIT_OK)
 		code = file_options_add_paths(ctx->line, &submission->uploads, submission->method,
 					      &submission->request);
+	if (code == EXIT_OK)
+		code = sweep_check_downloads(ctx->line, &submission->line_file,
+					     buffer_bytes(&submission->request));
 	return code == EXIT_OK ? code : explain_input_option(ctx->line, code);
 }
 

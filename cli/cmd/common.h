@@ -27,7 +27,7 @@ struct command_context {
 	char config_error[CONFIG_ERROR_MAX];
 	struct id terminal; /* `run --pty`: the session of the job to submit */
 	char unsent_input_file
-		[PATH_MAX]; /* set by command_prepare_submission(); see cli/job/sweep/sweep_warnings.h */
+		[PATH_MAX]; /* set by command_prepare_submission(); see cli/job/sweep/sweep_checks.h */
 };
 
 extern const struct command_option output_options[];        /* -o */

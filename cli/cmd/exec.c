@@ -16,6 +16,7 @@
 #include "cli/format/worker_row.h"
 #include "cli/job/files/file_options.h"
 #include "cli/job/follow/exec_task.h"
+#include "cli/job/submit/command_words.h"
 #include "cli/job/submit/env_list.h"
 #include "cli/job/submit/limit_flags.h"
 #include "cli/job/submit/standard_input.h"
@@ -69,16 +70,15 @@ static int build_submission(struct exec *exec, const struct command_line *line)
 {
 	struct job_spec *spec = &exec->submission.spec;
 	AUTO_BUFFER command = BUFFER_INIT(FRAME_MAX);
-	const int code = options_apply(line, &exec->builder);
+	int code = options_apply(line, &exec->builder);
 
 	if (code != EXIT_OK)
 		return code;
 	if (line->job_argc == 0)
 		return fail(EXIT_USAGE, "missing command: witan exec -- COMMAND...");
-	const char *error =
-		job_command_encode((const char *const *)line->job_argv, line->job_argc, &command);
-	if (error)
-		return fail(EXIT_USAGE, "%s", error);
+	code = command_words_encode(line, &command);
+	if (code != EXIT_OK)
+		return code;
 	job_builder_set_command(&exec->builder,
 				&(struct job_step){.command = buffer_bytes(&command)});
 	if (job_builder_finish(&exec->builder) != OK)
@@ -88,7 +88,8 @@ static int build_submission(struct exec *exec, const struct command_line *line)
 	spec->on_lost = ON_LOST_FAIL; /* at most once per worker */
 	spec->priority = JOB_PRIORITY_MAX;
 	spec->is_exec = true;
-	error = job_spec_validate(spec);
+	const char *error = job_spec_validate(spec);
+
 	if (error)
 		return fail(EXIT_USAGE, "%s", error);
 	if (submit_request_encode(&exec->submission, &exec->plan_request) != OK)

@@ -209,7 +209,10 @@ static int retry(const struct command_line *line, struct client *c, const struct
 			    "`witan run` with --results and --resume, or use the stored files with "
 			    "`witan job retry %.8s`",
 			    id.s, id.s);
-	job_sources_warn_of_changes(job->id);
+	const int code = job_sources_check_unchanged(job->id);
+
+	if (code != EXIT_OK)
+		return code;
 	if (has_row_uploads)
 		fail(EXIT_OK,
 		     "warning: each row has its own files, so the rerun uses the stored ones");

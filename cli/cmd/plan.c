@@ -6,7 +6,7 @@
 #include "cli/cmd/common.h"
 #include "cli/cmd/listing.h"
 #include "cli/job/submit/submit_options.h"
-#include "cli/job/sweep/sweep_warnings.h"
+#include "cli/job/sweep/sweep_checks.h"
 #include "core/base/bytes_ops.h"
 #include "core/base/text.h"
 #include "sched/job/arrays/columns.h"
@@ -77,7 +77,6 @@ static int show_plan(struct command_context *ctx, const struct submission *submi
 	if (submission->method != RPC_SUBMIT)
 		return fail(EXIT_USAGE,
 			    "`witan plan` takes a command or a job file, not a service");
-	sweep_warn(ctx->line, &submission->line_file);
 	show_first_commands(submission);
 	check_row_files(ctx->line, submission);
 	return command_show_pages(ctx, &pages, 1);
@@ -88,6 +87,8 @@ static int run_plan(struct command_context *ctx)
 	struct submission submission;
 	int code = submit_options_encode(ctx->line, &submission);
 
+	if (code == EXIT_OK)
+		code = sweep_check(ctx->line, &submission.line_file);
 	if (code == EXIT_OK)
 		code = show_plan(ctx, &submission);
 	submission_fini(&submission);

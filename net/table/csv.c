@@ -10,6 +10,8 @@
 #define HEADER_HINT "the first line must name the columns, with no title above it"
 /* Never in the text, so it turns quoting off. */
 #define NO_QUOTE '\0'
+/* The names of a survey's columns are whole questions. */
+#define HEADER_LENGTH_MAX (256u << 10)
 
 struct reader {
 	struct input_table *table;
@@ -26,12 +28,20 @@ struct reader {
 
 	uint32_t header_line, header_width; /* 0 before the header */
 	bool is_named[COLUMNS_MAX];
-	bool has_row_names; /* there has been a warning */
-	struct columns columns;
+	bool has_row_names;     /* there has been a warning */
+	struct buffer header;   /* the cells of that line */
+	struct columns columns; /* with the names as they are written there */
 	struct row_review review;
 };
 
 /* --- Rows --- */
+
+static void init_cells(struct reader *r)
+{
+	buffer_init(&r->cells, r->header.len > 0 ? LINE_LENGTH_MAX : HEADER_LENGTH_MAX);
+	const uint8_t *storage = buffer_reserve(&r->cells, r->cells.limit);
+	must(storage);
+}
 
 static const char *delimiter_name(uint8_t delimiter)
 {
@@ -42,33 +52,36 @@ static const char *delimiter_name(uint8_t delimiter)
 	return delimiter == ',' ? "a comma" : "the separator";
 }
 
-/* A name that is wrapped within its cell has a line break. */
-static bool add_column(struct input_table *table, struct bytes cell)
+/* 1, and then no 2, starts a file without a header. With it, {1} would silently skip that row. */
+static bool is_first_numbered_row(const struct reader *r)
 {
-	AUTO_BUFFER name = BUFFER_INIT(cell.len);
-
-	buffer_must_append(&name, cell);
-	for (size_t i = 0; i < name.len; i++)
-		if (name.data[i] == '\n')
-			name.data[i] = ' ';
-	if (value_is_number(cell))
-		return input_table_fail(table, "`%.*s` is a value, not a name; " HEADER_HINT,
-					BYTES_ARG(input_table_excerpt(cell)));
-	return input_table_add_column(table, buffer_bytes(&name));
+	return bytes_equal(text_trim(r->values[0]), BYTES("1")) &&
+	       (r->width == 1 || !bytes_equal(text_trim(r->values[1]), BYTES("2")));
 }
 
 static bool read_header(struct reader *r)
 {
+	struct columns *header = &r->columns;
+
 	if (r->width > COLUMNS_MAX)
 		return input_table_fail(r->table, "more than the limit of %u columns", COLUMNS_MAX);
+	if (is_first_numbered_row(r))
+		return input_table_fail(r->table, "`1` is a value, not a name; " HEADER_HINT);
+	/* A name that is wrapped within its cell has a line break. */
+	for (size_t i = 0; i < r->cells.len; i++)
+		if (r->cells.data[i] == '\n')
+			r->cells.data[i] = ' ';
 	for (uint32_t i = 0; i < r->width; i++) {
 		const struct bytes name = text_trim(r->values[i]);
 
 		r->is_named[i] = name.len > 0;
-		if (r->is_named[i] && !add_column(r->table, name))
-			return false;
+		if (r->is_named[i])
+			header->names[header->count++] = name;
 	}
-	columns_read(buffer_bytes(&r->table->names), &r->columns);
+	if (!input_table_add_header(r->table, header))
+		return false;
+	r->header = r->cells;
+	init_cells(r);
 	r->header_line = r->row_line;
 	r->header_width = r->width;
 	return true;
@@ -95,10 +108,14 @@ static void skip_row_name(struct reader *r, struct bytes value)
 
 static bool repeats_header(const struct columns *row)
 {
-	for (uint32_t i = 0; i < row->count; i++)
+	bool has_text = false;
+
+	for (uint32_t i = 0; i < row->count; i++) {
 		if (!bytes_equal(row->names[i], row->values[i]))
 			return false;
-	return row->count > 1; /* a single value may equal its name by chance */
+		has_text = has_text || !value_is_number(row->names[i]);
+	}
+	return row->count > 1 && has_text; /* a single value, or numbers, may do so by chance */
 }
 
 static bool read_row(struct reader *r)
@@ -147,8 +164,8 @@ static void on_cell(void *data, size_t len, void *context)
 		return;
 	}
 	if (buffer_append(&r->cells, cell) != OK) {
-		(void)input_table_fail(r->table, "a row is longer than the limit of %u KiB",
-				       LINE_LENGTH_MAX >> 10);
+		(void)input_table_fail(r->table, "a row is longer than the limit of %zu KiB",
+				       r->cells.limit >> 10);
 		fail_in_row(r);
 		return;
 	}
@@ -196,8 +213,8 @@ static bool parse(struct reader *r, struct bytes text)
 
 /* --- Dialects --- */
 
-/* That of the first line that has one outside quotes. Commas come last, because files with another
- * delimiter do not quote them. */
+/* That of the first line that is not blank, outside quotes. Commas come last, because files with
+ * another delimiter do not quote them. */
 static uint8_t find_delimiter(struct bytes text)
 {
 	static const char candidates[] = "\t;,";
@@ -213,7 +230,7 @@ static uint8_t find_delimiter(struct bytes text)
 		is_blank = is_blank && strchr(" \t\n", text.data[i]);
 		if (text.data[i] == '\n' && is_blank)
 			best = NULL;
-		if (text.data[i] == '\n' && !is_quoted && best)
+		if (text.data[i] == '\n' && !is_quoted && !is_blank)
 			break;
 	}
 	return best ? (uint8_t)*best : ',';
@@ -234,9 +251,7 @@ static void reader_init(struct reader *r, struct bytes *text, struct input_table
 		r->delimiter = find_delimiter(*text);
 	}
 	r->row_line = r->line;
-	buffer_init(&r->cells, LINE_LENGTH_MAX);
-	const uint8_t *storage = buffer_reserve(&r->cells, r->cells.limit);
-	must(storage);
+	init_cells(r);
 }
 
 /* `bad_quote_line` is 0 unless the quotes are wrong. */
@@ -249,6 +264,7 @@ static bool read_with_quote(struct bytes text, struct input_table *table, uint8_
 	const bool has_valid_quotes = parse(&r, text);
 
 	buffer_fini(&r.cells);
+	buffer_fini(&r.header);
 	*bad_quote_line = has_valid_quotes ? 0 : r.row_line;
 	if (!has_valid_quotes || r.has_failed)
 		return false;

@@ -49,19 +49,17 @@ static void read_members(json_t *object, struct bytes line, struct columns *memb
 	}
 }
 
-static bool add_columns(struct input_table *table, const struct columns *members)
-{
-	for (uint32_t i = 0; i < members->count; i++)
-		if (!input_table_add_column(table, members->names[i]))
-			return false;
-	return true;
-}
+/* The first object, whose keys name the columns. */
+struct header {
+	json_t *object;
+	struct columns columns; /* borrows from it */
+};
 
-static bool add_row(struct input_table *table, const struct columns *members)
+static bool add_row(struct input_table *table, const struct header *header,
+		    const struct columns *members)
 {
-	struct columns row;
+	struct columns row = header->columns;
 
-	columns_read(buffer_bytes(&table->names), &row);
 	for (uint32_t i = 0; i < members->count; i++)
 		if (columns_find(&row, members->names[i]) == row.count)
 			return input_table_fail(table,
@@ -72,15 +70,16 @@ static bool add_row(struct input_table *table, const struct columns *members)
 
 		if (member == members->count)
 			return input_table_fail(table, "`%.*s` is missing; " SAME_KEYS_HINT,
-						BYTES_ARG(row.names[i]));
+						BYTES_ARG(input_table_excerpt(row.names[i])));
 		row.values[i] = members->values[member];
 	}
-	if (members->count > row.count)
-		return input_table_fail(table, "two keys differ only in their spaces");
+	for (uint32_t i = 0; i < members->count; i++)
+		if (columns_find(members, members->names[i]) != i)
+			return input_table_fail(table, "two keys differ only in their spaces");
 	return input_table_add_row(table, row.values, row.count);
 }
 
-static bool read_line(struct bytes line, struct input_table *table)
+static bool read_line(struct bytes line, struct header *header, struct input_table *table)
 {
 	struct columns members;
 	json_error_t error;
@@ -101,18 +100,25 @@ static bool read_line(struct bytes line, struct input_table *table)
 	if (json_object_size(object) > COLUMNS_MAX)
 		return input_table_fail(table, "more than the limit of %u columns", COLUMNS_MAX);
 	read_members(object, line, &members);
-	if (table->names.len == 0 && !add_columns(table, &members))
-		return false;
-	return add_row(table, &members);
+	if (!header->object) {
+		*header = (struct header){json_incref(object), members};
+		if (!input_table_add_header(table, &members))
+			return false;
+	}
+	return add_row(table, header, &members);
 }
 
 bool table_read_json_lines(struct bytes text, struct input_table *table)
 {
-	for (uint32_t number = 1; text.len > 0; number++) {
+	struct header header = {0};
+	bool is_valid = true;
+
+	for (uint32_t number = 1; text.len > 0 && is_valid; number++) {
 		const struct bytes line = bytes_trim(bytes_split(text, '\n', &text), " \t\r");
 
-		if (line.len > 0 && !read_line(line, table))
-			return input_table_fail_at(table, number);
+		if (line.len > 0 && !read_line(line, &header, table))
+			is_valid = input_table_fail_at(table, number);
 	}
-	return true;
+	json_decref(header.object);
+	return is_valid;
 }

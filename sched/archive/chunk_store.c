@@ -300,8 +300,9 @@ static bool read_file(struct chunk_store *s, struct file_reader *r,
 
 	if (now.size != listed->size || now.mtime_s != listed->mtime_s ||
 	    now.mtime_ns != listed->mtime_ns)
-		report("warning: %s changed while it was read; its copy may be inconsistent",
-		       r->path);
+		return report("%s changed while it was read; try again once it is complete, or "
+			      "list it in .witanignore",
+			      r->path);
 	/* As in /proc. Only empty files are tried, which saves a call for each of the others. */
 	if (now.size == 0 && pread(r->fd, r->block, 1, 0) > 0)
 		return report("%s has content, but its size is 0; upload a copy of it", r->path);

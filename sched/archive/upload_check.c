@@ -93,10 +93,11 @@ bool upload_check_add(struct upload_check *check, const char *path, const char *
 	}
 	if (existed && !(S_ISDIR(entry->mode) && S_ISDIR(st->st_mode)))
 		check->has_repeated_name = true;
-	if (existed && !check->is_quiet &&
-	    (entry->device != st->st_dev || entry->inode != st->st_ino) &&
+	if (existed && (entry->device != st->st_dev || entry->inode != st->st_ino) &&
 	    !(S_ISDIR(entry->mode) && S_ISDIR(st->st_mode)))
-		report("warning: %s replaces another file that is uploaded as %s", path, name);
+		return report("cannot upload %s: another file is uploaded as %s too; rename one, "
+			      "or upload a directory above both",
+			      path, name);
 	if (entry)
 		set_entry(entry, path, name, st);
 	check->size += S_ISREG(st->st_mode) ? (uint64_t)st->st_size : 0;

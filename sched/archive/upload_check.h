@@ -23,7 +23,7 @@ struct upload_check {
 };
 
 void upload_check_init(struct upload_check *check, uint64_t size_max);
-/* Warns if the name is taken. Fails once the files exceed `size_max`, with their holes. */
+/* Fails if another file has the name, and once the files exceed `size_max`, with their holes. */
 bool upload_check_add(struct upload_check *check, const char *path, const char *name,
 		      const struct stat *st);
 /* Warn about links whose target is not among the entries. */

@@ -1,4 +1,5 @@
-/* Table files, lists, stored rows, and the response of witan-fetch. */
+/* Table files, lists, commands with columns, stored rows, and the response of witan-fetch. */
+#include "core/base/bytes_ops.h"
 #include "core/base/must.h"
 #include "net/table/table_file.h"
 #include "test/fuzz/accepted.h"
@@ -22,7 +23,13 @@ static void check_rows(struct input_table *table)
 	struct columns values;
 	uint32_t count = 0;
 
-	must(input_table_attach(table, &spec) && !job_spec_validate(&spec));
+	if (!input_table_attach(table, &spec)) { /* the table lacks a column of the command */
+		buffer_clear(&command);
+		must_ok(string_array_encode((const char *const[]){"true"}, 1, &command));
+		spec = (struct job_spec){.command = buffer_bytes(&command)};
+		must(input_table_attach(table, &spec));
+	}
+	must(!job_spec_validate(&spec));
 	for (struct bytes rest = buffer_bytes(&table->rows); rest.len > 0; count++) {
 		struct job_spec element = spec;
 
@@ -67,6 +74,34 @@ static void check_stored_row(struct bytes input)
 	(void)columns_apply_row(&spec, input, &storage);
 }
 
+/* The lines are an argument, the value of a variable, and a directory. */
+static void check_command(struct bytes input)
+{
+	AUTO_BUFFER command = BUFFER_INIT(JOB_SIZE_MAX);
+	AUTO_BUFFER env = BUFFER_INIT(JOB_SIZE_MAX);
+	char argument[256], variable[256] = "A=";
+	struct job_spec spec = {.directory = "/"};
+	AUTO_ROW_STORAGE storage = {0};
+	struct input_table table;
+
+	if (!bytes_to_string(bytes_split(input, '\n', &input), argument, sizeof(argument)) ||
+	    !bytes_to_string(bytes_split(input, '\n', &input), variable + 2,
+			     sizeof(variable) - 2) ||
+	    !bytes_to_string(bytes_before(input, '\n'), spec.directory + 1,
+			     sizeof(spec.directory) - 1))
+		return;
+	must_ok(string_array_encode((const char *const[]){"echo", argument}, 2, &command));
+	must_ok(string_array_encode((const char *const[]){variable}, 1, &env));
+	spec.command = buffer_bytes(&command);
+	spec.env = buffer_bytes(&env);
+	input_table_init(&table);
+	must(input_table_combine_list(&table, BYTES("a=x")));
+	if (input_table_attach(&table, &spec))
+		must(!job_spec_validate(&spec) &&
+		     !columns_apply_row(&spec, BYTES("x\t"), &storage));
+	input_table_fini(&table);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	const struct bytes input = bytes_of(data, size);
@@ -74,6 +109,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
 	check_file(input);
 	check_stored_row(input);
+	check_command(input);
 	input_table_init(&table);
 	if (input_table_combine_list(&table, input))
 		check_rows(&table);

@@ -73,26 +73,28 @@ bool job_sources_have_row_uploads(struct id job)
 	return load(job, &sources) && sources.has_row_uploads;
 }
 
-static void warn_if_changed(struct source_file *file, const char *kept)
+static int check_unchanged(struct id job, struct source_file *file, const char *kept)
 {
 	struct id hash;
 
 	if (!file->path[0] || !hash_file(file->path, &hash) || id_equal(hash, file->hash))
-		return;
+		return EXIT_OK;
 	text_sanitize(file->path, false);
-	fail(EXIT_OK,
-	     "warning: %s has changed, but a rerun keeps the %s that the job was submitted with; "
-	     "to "
-	     "use it, repeat `witan run`, with --resume if it had --results",
-	     file->path, kept);
+	return fail(
+		EXIT_USAGE,
+		"%s has changed, but a rerun would keep the %s that the job was submitted with; "
+		"repeat `witan run`, with --resume if it had --results, or run the job as it "
+		"was with `witan job retry %.8s`",
+		file->path, kept, id_text(job).s);
 }
 
-void job_sources_warn_of_changes(struct id job)
+int job_sources_check_unchanged(struct id job)
 {
 	struct job_sources sources;
 
 	if (!load(job, &sources))
-		return;
-	warn_if_changed(&sources.job_file, "command and settings");
-	warn_if_changed(&sources.table, "values");
+		return EXIT_OK;
+	const int code = check_unchanged(job, &sources.job_file, "command and settings");
+
+	return code == EXIT_OK ? check_unchanged(job, &sources.table, "values") : code;
 }

@@ -261,8 +261,7 @@ static int check_table(const struct job_source *source, const struct job_file *f
 	const int code = read_inputs(source, &copy, &table);
 	const char *problem = code == EXIT_OK ? job_spec_validate(&copy.submit.spec) : NULL;
 
-	buffer_fini(&table.text);
-	buffer_fini(&table.columns);
+	line_file_fini(&table);
 	return problem ? fail(EXIT_USAGE, "%s: %s", display_name(source), problem) : code;
 }
 

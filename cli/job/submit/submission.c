@@ -154,6 +154,5 @@ void submission_fini(struct submission *submission)
 {
 	buffer_fini(&submission->uploads.paths);
 	buffer_fini(&submission->request);
-	buffer_fini(&submission->line_file.text);
-	buffer_fini(&submission->line_file.columns);
+	line_file_fini(&submission->line_file);
 }

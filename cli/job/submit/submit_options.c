@@ -6,6 +6,7 @@
 
 #include "cli/base/fail.h"
 #include "cli/base/usage_errors.h"
+#include "cli/job/submit/command_words.h"
 #include "cli/job/submit/constraint_option.h"
 #include "cli/job/submit/env_list.h"
 #include "cli/job/submit/idempotency_key.h"
@@ -383,11 +384,10 @@ static int set_command(const struct command_line *line, struct job_draft *job)
 {
 	AUTO_BUFFER argv = BUFFER_INIT(JOB_SIZE_MAX);
 	struct job_step step = job->step;
-	const char *error =
-		job_command_encode((const char *const *)line->job_argv, line->job_argc, &argv);
+	const int code = command_words_encode(line, &argv);
 
-	if (error)
-		return fail(EXIT_USAGE, "%s", error);
+	if (code != EXIT_OK)
+		return code;
 	if (line->job_argc > 0)
 		step.command = buffer_bytes(&argv);
 	job_builder_set_command(&job->builder, &step);

@@ -47,3 +47,10 @@ int line_file_read(struct line_file *file, const char *path, struct job_spec *sp
 	job_spec_set_lines(spec, file->lines);
 	return EXIT_OK;
 }
+
+void line_file_fini(struct line_file *file)
+{
+	buffer_fini(&file->text);
+	buffer_fini(&file->columns);
+	row_storage_fini(&file->job);
+}

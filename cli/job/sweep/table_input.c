@@ -104,6 +104,7 @@ int table_input_read(struct line_file *out, const struct table_source *source,
 	out->text = table.rows;
 	out->columns = table.names;
 	out->lines = table.lines;
+	out->job = table.job;
 	buffer_fini(&table.warnings);
 	return code;
 }

@@ -2,12 +2,32 @@
 #include "sched/job/arrays/columns.h"
 
 #include <ctype.h>
+#include <sodium.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "core/base/bytes_ops.h"
 #include "core/base/must.h"
+#include "core/base/text.h"
 
 /* --- Names --- */
+
+struct column_name column_name_of(struct bytes name, uint32_t occurrence)
+{
+	char suffix[sizeof("_01234567_4294967295")] = "";
+	uint8_t hash[crypto_generichash_BYTES_MIN];
+	struct column_name result;
+
+	if (occurrence > 0)
+		snprintf(suffix, sizeof(suffix), "_%u", occurrence);
+	if (name.len + strlen(suffix) > COLUMN_NAME_MAX) {
+		crypto_generichash(hash, sizeof(hash), name.data, name.len, NULL, 0);
+		text_append(suffix, sizeof(suffix), "_%08x", get_u32(hash));
+		name = text_prefix(name, COLUMN_NAME_MAX - strlen(suffix));
+	}
+	snprintf(result.s, sizeof(result.s), "%.*s%s", BYTES_ARG(name), suffix);
+	return result;
+}
 
 const char *column_name_problem(struct bytes name)
 {
@@ -40,7 +60,7 @@ struct column_variable column_variable(struct bytes name)
 	return variable;
 }
 
-static bool have_same_variable(struct bytes a, struct bytes b)
+bool column_names_have_same_variable(struct bytes a, struct bytes b)
 {
 	if (a.len != b.len)
 		return false;
@@ -54,7 +74,7 @@ uint32_t columns_find_variable(const struct columns *columns, struct bytes name)
 {
 	uint32_t i = 0;
 
-	while (i < columns->count && !have_same_variable(columns->names[i], name))
+	while (i < columns->count && !column_names_have_same_variable(columns->names[i], name))
 		i++;
 	return i;
 }
@@ -165,13 +185,12 @@ static bool is_shell(struct bytes program)
 	return bytes_equal(program, BYTES("sh")) || bytes_equal(program, BYTES("bash"));
 }
 
-/* Follows the options of sh or bash up to its first operand. */
-struct shell_options {
-	bool is_open, has_c, awaits_value;
-};
+struct shell_options shell_options_begin(const char *entrypoint)
+{
+	return (struct shell_options){.is_open = is_shell(bytes_str(entrypoint))};
+}
 
-/* True for the words from after -c to the script, which is code even if it is a single word. */
-static bool is_shell_script(struct shell_options *shell, struct bytes word)
+bool shell_options_is_script(struct shell_options *shell, struct bytes word)
 {
 	const bool is_option = word.len > 1 && (word.data[0] == '-' || word.data[0] == '+');
 	const bool is_script = shell->has_c;
@@ -206,12 +225,12 @@ static bool find_misplaced(const struct columns *columns, struct bytes argument,
 bool columns_find_misplaced(const struct columns *columns, const char *entrypoint,
 			    struct bytes command, struct misplaced_column *out)
 {
-	struct shell_options shell = {.is_open = is_shell(bytes_str(entrypoint))};
+	struct shell_options shell = shell_options_begin(entrypoint);
 	struct unpack u;
 
 	for (uint32_t left = unpack_init_array(&u, command); left > 0; left--) {
 		out->argument = unpack_text(&u, JOB_TEXT_MAX);
-		out->is_script = is_shell_script(&shell, out->argument);
+		out->is_script = shell_options_is_script(&shell, out->argument);
 		if (find_misplaced(columns, out->argument, out->is_script, &out->name))
 			return true;
 	}

@@ -25,6 +25,14 @@ struct column_variable {
 	char s[sizeof(COLUMN_VARIABLE_PREFIX) + COLUMN_NAME_MAX];
 };
 
+struct column_name {
+	char s[COLUMN_NAME_MAX + 1];
+};
+
+/* The name of a column whose table calls it `name`. One that is too long is cut, and ends with a hash
+ * of the whole. `occurrence` is 0, or else counts from 1 among the columns with that variable. */
+struct column_name column_name_of(struct bytes name, uint32_t occurrence);
+bool column_names_have_same_variable(struct bytes a, struct bytes b);
 /* Returns NULL, or why a column cannot have this name. */
 const char *column_name_problem(struct bytes name);
 /* ASCII characters other than letters and digits become `_`. */
@@ -51,6 +59,17 @@ bool columns_appear_in(const struct columns *columns, struct bytes text);
 
 /* Whether `text` has only letters, digits and PLACEHOLDER_PUNCTUATION. */
 bool placeholder_is_plain_text(struct bytes text);
+
+/* Follows the options of sh or bash up to its first operand. */
+struct shell_options {
+	bool is_open, has_c, awaits_value;
+};
+
+/* `entrypoint` is that of the job's image, or "". */
+struct shell_options shell_options_begin(const char *entrypoint);
+/* Call it for each word of a command. True for the words from after -c to the script, which is code
+ * even if it is a single word. */
+bool shell_options_is_script(struct shell_options *shell, struct bytes word);
 
 struct misplaced_column {
 	struct bytes argument, name;

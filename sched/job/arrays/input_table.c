@@ -1,8 +1,7 @@
-/* Adding columns, rows and combinations, and checking them against a job's command. */
+/* Adding columns, rows and combinations. */
 #include "sched/job/arrays/input_table.h"
 
-#include <ctype.h>
-#include <sodium.h>
+#include <fnmatch.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -16,8 +15,6 @@
 
 #define EXCERPT_MAX     60u
 #define RESPONSE_FIELDS 5u
-/* The total size of the elements that one submission builds in order to check their rows. */
-#define CHECKED_SIZE_MAX (64u << 20)
 
 void input_table_init(struct input_table *table)
 {
@@ -31,6 +28,7 @@ void input_table_fini(struct input_table *table)
 	buffer_fini(&table->names);
 	buffer_fini(&table->rows);
 	buffer_fini(&table->warnings);
+	row_storage_fini(&table->job);
 }
 
 /* --- Messages --- */
@@ -107,6 +105,26 @@ bool input_table_add_column(struct input_table *table, struct bytes name)
 	return true;
 }
 
+bool input_table_add_header(struct input_table *table, const struct columns *header)
+{
+	for (uint32_t i = 0; i < header->count; i++) {
+		uint32_t total = 0, occurrence = 0;
+
+		for (uint32_t j = 0; j < header->count; j++) {
+			total +=
+				column_names_have_same_variable(header->names[i], header->names[j]);
+			if (j == i)
+				occurrence = total;
+		}
+		const struct column_name name =
+			column_name_of(header->names[i], total > 1 ? occurrence : 0);
+
+		if (!input_table_add_column(table, bytes_str(name.s)))
+			return false;
+	}
+	return true;
+}
+
 /* Append a row that begins with the encoded values of `prefix`. */
 static bool append_row(struct input_table *table, struct bytes prefix, const struct bytes *values,
 		       uint32_t count)
@@ -158,6 +176,45 @@ bool input_table_combine(struct input_table *table, struct bytes name, const str
 	return true;
 }
 
+/* Such as 1-5, 1..5 or {1..9..2}. A range ascends, unlike the month 2026-01. */
+static bool is_range(const char *text)
+{
+	char *end;
+
+	if (fnmatch("?([{])+([0-9])@(..|-)+([0-9])?(..+([0-9]))?([}])", text, FNM_EXTMATCH) != 0)
+		return false;
+	const unsigned long first = strtoul(text + strspn(text, "{"), &end, 10);
+
+	return *end == '.' || first < strtoul(end + 1, NULL, 10);
+}
+
+/* Refuses a single value that was meant to be several. */
+static bool check_list_is_expanded(struct input_table *table, struct bytes name,
+				   struct bytes values)
+{
+	const struct bytes start = input_table_excerpt(text_trim(values));
+	char text[EXCERPT_MAX + 1], advice[INPUT_TABLE_MESSAGE_MAX / 2];
+
+	if (!bytes_to_string(start, text, sizeof(text)) || values.len == 0 || text[0] == '"' ||
+	    memchr(values.data, ',', values.len))
+		return true;
+	if (is_range(text))
+		snprintf(advice, sizeof(advice),
+			 "for a range, write `--each %.*s=$(seq -s, FIRST LAST)`",
+			 BYTES_ARG(input_table_excerpt(name)));
+	else if (fnmatch("+([0-9.]) [0-9.]*", text, FNM_EXTMATCH) == 0 &&
+		 !text[strspn(text, "0123456789. ")])
+		snprintf(advice, sizeof(advice), "separate values with commas");
+	else if (memchr(values.data, '*', values.len) || memchr(values.data, '\n', values.len))
+		snprintf(advice, sizeof(advice),
+			 "for files, use --each-file, and for lines --each-line");
+	else
+		return true;
+	return input_table_fail(table,
+				"`%s` would be one value; %s. If it is one, write '%.*s=\"VALUE\"'",
+				text, advice, BYTES_ARG(input_table_excerpt(name)));
+}
+
 bool input_table_combine_list(struct input_table *table, struct bytes list)
 {
 	struct bytes rest, value;
@@ -168,6 +225,8 @@ bool input_table_combine_list(struct input_table *table, struct bytes list)
 	if (name.len == list.len)
 		return input_table_fail(table, "`%.*s` is not NAME=A,B,..., such as seed=1,2,3",
 					BYTES_ARG(input_table_excerpt(list)));
+	if (!check_list_is_expanded(table, name, rest))
+		return false;
 	struct bytes *values = must_calloc(rest.len + 1, sizeof(*values));
 
 	while (text_list_next(&rest, LIST_COMMAS, &value)) {
@@ -184,227 +243,6 @@ bool input_table_combine_list(struct input_table *table, struct bytes list)
 
 	free(values);
 	return is_added;
-}
-
-/* --- Attaching --- */
-
-/* Unlike the braces of JSON or awk. {}, {1}, {.} and {#} are habits from GNU parallel. But find and
- * regular expressions use {} and {1} too, so those do not count in a job that uses a column. */
-static bool looks_like_name(struct bytes name, const struct columns *columns, bool uses_column)
-{
-	size_t digits = 0;
-
-	if (columns_find_variable(columns, name) < columns->count)
-		return true;
-	while (digits < name.len && isdigit(name.data[digits]))
-		digits++;
-	if (digits == name.len)
-		return !uses_column;
-	for (size_t i = 0; i < name.len; i++)
-		if (!isalnum(name.data[i]) && !strchr("_.#/%", name.data[i]) && name.data[i] < 0x80)
-			return false;
-	return true;
-}
-
-/* Braces in an argument with other syntax are left to the program. */
-static bool has_unknown_name(struct bytes argument, const struct columns *columns, bool uses_column,
-			     struct bytes *unknown)
-{
-	bool is_found = false;
-
-	for (struct bytes before, name; placeholder_next(&argument, &before, &name);) {
-		if (!placeholder_is_plain_text(before))
-			return false;
-		if (!is_found && columns_find(columns, name) == columns->count &&
-		    looks_like_name(name, columns, uses_column)) {
-			*unknown = name;
-			is_found = true;
-		}
-	}
-	return is_found && placeholder_is_plain_text(argument);
-}
-
-static bool has_column_in_command(const struct job_spec *spec, const struct columns *columns)
-{
-	struct unpack u;
-
-	for (uint32_t i = 0; i < job_spec_step_count(spec); i++)
-		for (uint32_t left = unpack_init_array(&u, job_spec_step(spec, i).command);
-		     left > 0; left--)
-			if (columns_appear_in(columns, unpack_text(&u, JOB_TEXT_MAX)))
-				return true;
-	return false;
-}
-
-static bool find_unknown_name(const struct job_spec *spec, const struct columns *columns,
-			      struct bytes *name)
-{
-	const bool uses_column = has_column_in_command(spec, columns);
-	struct unpack u;
-
-	for (uint32_t i = 0; i < job_spec_step_count(spec); i++)
-		for (uint32_t left = unpack_init_array(&u, job_spec_step(spec, i).command);
-		     left > 0; left--)
-			if (has_unknown_name(unpack_text(&u, JOB_TEXT_MAX), columns, uses_column,
-					     name))
-				return true;
-	return false;
-}
-
-static bool find_misplaced(const struct job_spec *spec, const struct columns *columns,
-			   struct misplaced_column *out)
-{
-	for (uint32_t i = 0; i < job_spec_step_count(spec); i++)
-		if (columns_find_misplaced(columns, spec->exec_options.image.entrypoint,
-					   job_spec_step(spec, i).command, out))
-			return true;
-	return false;
-}
-
-static bool is_ascii(struct bytes text)
-{
-	for (size_t i = 0; i < text.len; i++)
-		if (text.data[i] >= 0x80)
-			return false;
-	return true;
-}
-
-/* Whether `text` has $COLUMN_name or ${COLUMN_name} for a name that is not ASCII. A shell ends the
- * variable's name at the first such character, and silently expands another one. */
-static bool has_unreadable_variable(struct bytes text, const struct columns *columns,
-				    struct bytes *name)
-{
-	while (text.len > 0) {
-		(void)bytes_split(text, '$', &text);
-		(void)bytes_strip_prefix(&text, BYTES("{"));
-		if (!bytes_has_prefix(text, BYTES(COLUMN_VARIABLE_PREFIX)))
-			continue;
-		for (uint32_t i = 0; i < columns->count; i++) {
-			*name = columns->names[i];
-			if (!is_ascii(*name) &&
-			    bytes_has_prefix(text, bytes_str(column_variable(*name).s)))
-				return true;
-		}
-	}
-	return false;
-}
-
-static bool find_unreadable_variable(const struct job_spec *spec, const struct columns *columns,
-				     struct bytes *name)
-{
-	struct unpack u;
-
-	for (uint32_t i = 0; i < job_spec_step_count(spec); i++)
-		for (uint32_t left = unpack_init_array(&u, job_spec_step(spec, i).command);
-		     left > 0; left--)
-			if (has_unreadable_variable(unpack_text(&u, JOB_TEXT_MAX), columns, name))
-				return true;
-	return false;
-}
-
-static bool refuse_unreadable_variable(struct input_table *table, struct bytes name)
-{
-	return input_table_fail(table,
-				"a script or a text cannot contain {%.*s}, and a shell cannot read "
-				"its variable, whose name is not ASCII; rename the column, or pass "
-				"it as an argument: `sh -c 'PROGRAM \"TEXT $1\"' sh '{%.*s}'`",
-				BYTES_ARG(input_table_excerpt(name)), BYTES_ARG(name));
-}
-
-static bool refuse_misplaced(struct input_table *table, const struct misplaced_column *misplaced)
-{
-	const struct bytes name = input_table_excerpt(misplaced->name);
-	const struct bytes argument = input_table_excerpt(misplaced->argument);
-	const struct column_variable variable = column_variable(misplaced->name);
-
-	if (misplaced->is_script && misplaced->argument.len == misplaced->name.len + strlen("{}"))
-		return input_table_fail(table,
-					"{%.*s} as a script would run a value as code; if the "
-					"column holds commands, write the script as `eval \"$%s\"`",
-					BYTES_ARG(name), variable.s);
-	if (misplaced->is_script)
-		return input_table_fail(table,
-					"{%.*s} in the script `%.*s` would run a value as code; "
-					"write \"$%s\" in its place",
-					BYTES_ARG(name), BYTES_ARG(argument), variable.s);
-	return input_table_fail(
-		table,
-		"{%.*s} in `%.*s` is beside spaces, quotes or brackets, where a "
-		"value could run as code. In code, read the variable %s. For text, "
-		"put the whole argument in a column, or let a shell join it: `sh -c "
-		"'PROGRAM \"TEXT $%s\"'`",
-		BYTES_ARG(name), BYTES_ARG(argument), variable.s, variable.s);
-}
-
-static bool check_placeholders(struct input_table *table, const struct job_spec *spec)
-{
-	char known[INPUT_TABLE_MESSAGE_MAX / 2] = "";
-	struct misplaced_column misplaced;
-	struct columns columns;
-	struct bytes unknown, unreadable;
-
-	columns_read(spec->columns, &columns);
-	if (find_unreadable_variable(spec, &columns, &unreadable))
-		return refuse_unreadable_variable(table, unreadable);
-	for (uint32_t i = 0; i < columns.count; i++)
-		text_append(known, sizeof(known), " {%.*s}", BYTES_ARG(columns.names[i]));
-	if (!find_misplaced(spec, &columns, &misplaced)) {
-		if (find_unknown_name(spec, &columns, &unknown))
-			input_table_warn(table,
-					 "{%.*s} is not a column, so it is passed as written; the "
-					 "columns are%s",
-					 BYTES_ARG(input_table_excerpt(unknown)), known);
-		return true;
-	}
-	if (!is_ascii(misplaced.name))
-		return refuse_unreadable_variable(table, misplaced.name);
-	if (!misplaced.is_script && has_unknown_name(misplaced.argument, &columns, false, &unknown))
-		return input_table_fail(
-			table,
-			"{%.*s} is not a column; to pass it as written, use `sh -c` "
-			"with \"$%s\" for {%.*s}. The columns are%s",
-			BYTES_ARG(input_table_excerpt(unknown)), column_variable(misplaced.name).s,
-			BYTES_ARG(input_table_excerpt(misplaced.name)), known);
-	return refuse_misplaced(table, &misplaced);
-}
-
-/* Trying a million rows would take seconds, so this skips those that cannot fail: a row that has
- * no empty value, and would fit even if each placeholder took all of it. A small request
- * can still describe terabytes of elements, so the work is bounded. The director cancels the
- * element of a bad row that was not tried, with the same reason. */
-static bool check_rows(struct input_table *table, const struct job_spec *spec)
-{
-	const struct bytes commands = spec->steps.len > 0 ? spec->steps : spec->command;
-	struct bytes rest = buffer_bytes(&table->rows);
-	AUTO_ROW_STORAGE storage = {0};
-	size_t placeholders = 0, checked_size = 0;
-
-	for (size_t i = 0; i < commands.len; i++)
-		placeholders += commands.data[i] == '{';
-	for (uint32_t number = 1; rest.len > 0 && checked_size < CHECKED_SIZE_MAX; number++) {
-		const struct bytes row = bytes_split(rest, '\n', &rest);
-		const bool has_empty = row.data[0] == '\t' || memmem(row.data, row.len, "\t\t", 2);
-
-		if (!has_empty && job_spec_size(spec) + placeholders * row.len <= JOB_TEXT_MAX)
-			continue;
-		struct job_spec element = *spec;
-		const char *problem = columns_apply_row(&element, row, &storage);
-
-		if (problem)
-			return input_table_fail(table, "row %u: %s", number, problem);
-		checked_size += job_spec_size(spec) + job_spec_size(&element);
-	}
-	return true;
-}
-
-bool input_table_attach(struct input_table *table, struct job_spec *spec)
-{
-	must(table->lines.count > 0);
-	crypto_generichash(table->lines.hash.b, sizeof(table->lines.hash.b), table->rows.data,
-			   table->rows.len, NULL, 0);
-	job_spec_set_lines(spec, table->lines);
-	spec->columns = buffer_bytes(&table->names);
-	return check_placeholders(table, spec) && check_rows(table, spec);
 }
 
 /* --- The response of witan-fetch --- */

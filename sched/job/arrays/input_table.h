@@ -13,6 +13,7 @@ struct input_table {
 	struct buffer rows;  /* see sched/job/arrays/row.h */
 	struct job_lines lines;
 	struct buffer warnings; /* a line for each */
+	struct row_storage job; /* the command and variables of the attached job */
 	char error[INPUT_TABLE_MESSAGE_MAX];
 };
 
@@ -31,6 +32,9 @@ struct bytes input_table_excerpt(struct bytes value);
 
 /* Add a column, before any rows. */
 MUST_USE bool input_table_add_column(struct input_table *table, struct bytes name);
+/* Add the columns of a file. Long and repeated names change; see column_name_of(). No column keeps a
+ * repeated name, so that a command that uses it is refused. */
+MUST_USE bool input_table_add_header(struct input_table *table, const struct columns *header);
 /* `values` has one for each column. */
 MUST_USE bool input_table_add_row(struct input_table *table, const struct bytes *values,
 				  uint32_t count);
@@ -39,7 +43,8 @@ MUST_USE bool input_table_combine(struct input_table *table, struct bytes name,
 				  const struct bytes *values, size_t count);
 /* The same for the text NAME=A,B,... */
 MUST_USE bool input_table_combine_list(struct input_table *table, struct bytes list);
-/* Make `spec`, which has its command, an array over the rows. It then borrows from `table`. */
+/* Make `spec`, which has its command, an array over the rows; see table_command.h for what else
+ * changes. It then borrows from `table`. */
 MUST_USE bool input_table_attach(struct input_table *table, struct job_spec *spec);
 
 /* witan-fetch reads a table file for the CLI. It takes the file's content up to the end of its

@@ -3,6 +3,7 @@
 
 #include <sodium.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "core/base/bytes_ops.h"
 #include "core/base/codec.h"
@@ -177,6 +178,29 @@ static bool check_rows(struct row_downloads *out, const struct job_spec *spec, s
 	return true;
 }
 
+static bool check_names(struct row_downloads *out, struct bytes patterns,
+			const struct columns *columns)
+{
+	for (struct bytes before, name;
+	     columns->count > 0 && placeholder_next(&patterns, &before, &name);) {
+		const bool is_escaped = before.len > 0 && before.data[before.len - 1] == '\\';
+
+		if (is_escaped || name.len == 0 || memchr(name.data, ',', name.len) ||
+		    memchr(name.data, '\n', name.len) ||
+		    columns_find(columns, name) < columns->count)
+			continue;
+		name = text_prefix(name, COLUMN_NAME_MAX);
+		snprintf(out->error, sizeof(out->error),
+			 "{%.*s} in a download path is not a column; for a file with that text in "
+			 "its "
+			 "name, write '\\{%.*s}'",
+			 BYTES_ARG(name), BYTES_ARG(name));
+		text_sanitize(out->error, false);
+		return false;
+	}
+	return true;
+}
+
 bool row_downloads_attach(struct row_downloads *out, struct job_spec *spec, struct bytes rows)
 {
 	const struct row_files files = {.download = spec->exec_options.files.download};
@@ -185,6 +209,8 @@ bool row_downloads_attach(struct row_downloads *out, struct job_spec *spec, stru
 	struct columns columns;
 
 	columns_read(spec->columns, &columns);
+	if (!check_names(out, files.download, &columns))
+		return false;
 	if (!row_path_has_column(&columns, files.download))
 		return true;
 	if (!check_rows(out, spec, rows, &columns, &shapes))

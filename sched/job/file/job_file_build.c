@@ -40,7 +40,9 @@ static enum err build_command(struct job_file_parser *parser, struct step_draft 
 		return job_file_error(
 			parser, "run is given twice: a script of several lines needs shell = yes%s",
 			hint);
-	if (parameters_split_command(&parser->out->parameters, run, out, error) != OK)
+	if (parameters_split_command(&parser->out->parameters,
+				     parser->out->submit.spec.exec_options.image.entrypoint, run,
+				     out, error) != OK)
 		return job_file_error(parser, "run: %s%s", error, hint);
 	if (ignores_job_shell)
 		job_file_warn(parser, draft->run_line, "run",

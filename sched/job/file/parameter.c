@@ -11,6 +11,7 @@
 #include "core/base/suggest.h"
 #include "core/base/text.h"
 #include "core/base/text_value.h"
+#include "sched/job/arrays/columns.h"
 
 __attribute__((format(printf, 2, 3))) static enum err usage_error(char error[PARAMETER_ERROR_MAX],
 								  const char *format, ...)
@@ -219,7 +220,8 @@ enum err parameters_bind(struct parameters *params, struct bytes settings, bool 
 
 /* Resolve the `${name}` at the start of `text`. `len` receives the length of the reference. */
 static enum err resolve_reference(const struct parameters *params, struct bytes text,
-				  struct bytes *value, size_t *len, char error[PARAMETER_ERROR_MAX])
+				  const struct parameter **found, size_t *len,
+				  char error[PARAMETER_ERROR_MAX])
 {
 	const uint8_t *close = text.len ? memchr(text.data, '}', text.len) : NULL;
 	struct bytes name;
@@ -234,7 +236,7 @@ static enum err resolve_reference(const struct parameters *params, struct bytes 
 	const struct parameter *param = find_parameter(params, name);
 	if (!param)
 		return unknown_parameter_error(params, name, error);
-	*value = param->value;
+	*found = param;
 	*len = name.len + 3;
 	return OK;
 }
@@ -245,13 +247,14 @@ enum err parameters_expand(const struct parameters *params, struct bytes text, s
 	enum err err = OK;
 
 	for (size_t i = 0, len = 1; i < text.len && err == OK; i += len) {
-		struct bytes piece = bytes_of(text.data + i, 1);
+		const struct parameter *param = NULL;
 
 		len = 1;
 		if (text.data[i] == '$' && i + 1 < text.len && text.data[i + 1] == '{')
 			err = resolve_reference(params, bytes_of(text.data + i, text.len - i),
-						&piece, &len, error);
-		if (err == OK && buffer_append(out, piece) != OK)
+						&param, &len, error);
+		if (err == OK &&
+		    buffer_append(out, param ? param->value : bytes_of(text.data + i, 1)) != OK)
 			err = usage_error(error, "longer than %u KiB", JOB_SIZE_MAX >> 10);
 	}
 	return err;
@@ -259,7 +262,17 @@ enum err parameters_expand(const struct parameters *params, struct bytes text, s
 
 /* --- word splitting --- */
 
+/* What decides whether a value in the current word could be read as code. */
+struct word_review {
+	bool has_space, has_syntax; /* in the text of the file */
+	uint8_t inner_quote;        /* that is open within that text */
+	/* The first parameter whose value has such characters, or NULL. */
+	const struct parameter *with_syntax, *with_unquoted_space;
+};
+
 struct splitter {
+	struct shell_options shell;
+	struct word_review review;
 	const struct parameters *params;
 	struct bytes remaining;
 	struct buffer word;
@@ -279,10 +292,72 @@ static enum err append_to_word(struct splitter *splitter, struct bytes piece)
 				     JOB_TEXT_MAX >> 10);
 }
 
+static bool has_syntax(struct bytes text)
+{
+	while (text.len > 0)
+		if (!placeholder_is_plain_text(bytes_split(text, ' ', &text)))
+			return true;
+	return false;
+}
+
+static bool has_space(struct bytes text)
+{
+	return bytes_before(text, ' ').len < text.len;
+}
+
+/* `piece` has at most one character. */
+static void review_text(struct word_review *review, struct bytes piece)
+{
+	const uint8_t c = piece.len > 0 ? piece.data[0] : 0;
+
+	review->has_space = review->has_space || has_space(piece);
+	review->has_syntax = review->has_syntax || has_syntax(piece);
+	if (review->inner_quote ? c == review->inner_quote : c == '\'' || c == '"')
+		review->inner_quote = review->inner_quote ? 0 : c;
+}
+
+/* A default and an allowed value are the words of the file's author. */
+static void review_value(struct word_review *review, const struct parameter *param)
+{
+	if (!param->is_set || param->allowed.len > 0 ||
+	    (param->has_default && bytes_equal(param->value, param->default_value)))
+		return;
+	if (!review->with_syntax && has_syntax(param->value))
+		review->with_syntax = param;
+	if (!review->with_unquoted_space && !review->inner_quote && has_space(param->value))
+		review->with_unquoted_space = param;
+}
+
+/* Nearly all code needs spaces, quotes or brackets, so a word without them takes any value, unless it
+ * is the script of a shell. */
+static enum err check_word(struct splitter *splitter)
+{
+	const struct word_review *review = &splitter->review;
+	const bool is_script =
+		shell_options_is_script(&splitter->shell, buffer_bytes(&splitter->word));
+	const bool is_code = is_script || review->has_syntax;
+	const struct parameter *param = is_code || review->has_space ? review->with_syntax : NULL;
+
+	if (!param && is_code)
+		param = review->with_unquoted_space;
+	if (!param)
+		return OK;
+	return usage_error(
+		splitter->error,
+		"the value of %s could run as code here; use only letters, digits and %s in it, "
+		"or set shell = yes and write \"$%s\"",
+		param->name, PLACEHOLDER_PUNCTUATION, param->name);
+}
+
 static enum err end_word(struct splitter *splitter)
 {
 	if (!splitter->in_word)
 		return OK;
+	const enum err err = check_word(splitter);
+
+	if (err != OK)
+		return err;
+	splitter->review = (struct word_review){0};
 	struct pack p = pack_to(&splitter->packed);
 	pack_text(&p, buffer_bytes(&splitter->word));
 	if (++splitter->count > JOB_ARGUMENTS_MAX || pack_end(&p) != OK)
@@ -302,11 +377,12 @@ static enum err scan_next(struct splitter *splitter)
 {
 	uint8_t c = splitter->remaining.data[0];
 	struct bytes piece = bytes_of(splitter->remaining.data, 1);
+	const struct parameter *param = NULL;
 	size_t len = 1;
 	enum err err = OK;
 
 	if (c == '$' && splitter->quote != '\'') {
-		err = resolve_reference(splitter->params, splitter->remaining, &piece, &len,
+		err = resolve_reference(splitter->params, splitter->remaining, &param, &len,
 					splitter->error);
 	} else if (c == '\\' && splitter->quote != '\'') {
 		if (splitter->remaining.len < 2)
@@ -329,13 +405,23 @@ static enum err scan_next(struct splitter *splitter)
 	}
 	splitter->remaining =
 		bytes_of(splitter->remaining.data + len, splitter->remaining.len - len);
-	return err == OK ? append_to_word(splitter, piece) : err;
+	if (err != OK)
+		return err;
+	if (param)
+		review_value(&splitter->review, param);
+	else
+		review_text(&splitter->review, piece);
+	return append_to_word(splitter, param ? param->value : piece);
 }
 
-enum err parameters_split_command(const struct parameters *params, struct bytes text,
-				  struct buffer *out, char error[PARAMETER_ERROR_MAX])
+enum err parameters_split_command(const struct parameters *params, const char *entrypoint,
+				  struct bytes text, struct buffer *out,
+				  char error[PARAMETER_ERROR_MAX])
 {
-	struct splitter splitter = {.params = params, .remaining = text, .error = error};
+	struct splitter splitter = {.shell = shell_options_begin(entrypoint),
+				    .params = params,
+				    .remaining = text,
+				    .error = error};
 	struct pack p;
 	enum err err = OK;
 

@@ -2,7 +2,8 @@
  * submitter sets them.
  *
  * A value is always data, never syntax. In a command, `${name}` expands within its word, which is
- * not split again. A shell step reads the value from its environment.
+ * not split again. Where that word may be code, a value with syntax is refused. A shell step
+ * reads the value from its environment.
  *
  * On failure the functions return ERR_USAGE and write a message to `error`. */
 #pragma once
@@ -55,6 +56,7 @@ MUST_USE enum err parameters_expand(const struct parameters *params, struct byte
 				    struct buffer *out, char error[PARAMETER_ERROR_MAX]);
 /* Split a command into words, with shell-style quotes and backslashes, and append them to `out` as
  * an encoded array. Syntax that needs a shell (pipes, globs, $VARIABLES) is rejected rather than
- * passed on literally. */
-MUST_USE enum err parameters_split_command(const struct parameters *params, struct bytes text,
-					   struct buffer *out, char error[PARAMETER_ERROR_MAX]);
+ * passed on literally. `entrypoint` is that of the job's image, or "". */
+MUST_USE enum err parameters_split_command(const struct parameters *params, const char *entrypoint,
+					   struct bytes text, struct buffer *out,
+					   char error[PARAMETER_ERROR_MAX]);

@@ -80,6 +80,13 @@ static void spreadsheets_give_the_rows_of_a_clean_file(void **state)
 	expect_rows("size\tname\n3.5\"\tdisk\n", "3.5\"\tdisk\t\n");
 }
 
+static void the_header_alone_gives_the_separator(void **state)
+{
+	(void)state;
+	expect_rows("query\r\nSELECT 1;\r\na;b\tc\r\n", "SELECT 1;\t\na;b\\tc\t\n");
+	expect_rows("\na,b\n1;2,3;4\n", "1;2\t3;4\t\n");
+}
+
 static void only_quotes_keep_the_spaces_around_a_cell(void **state)
 {
 	(void)state;
@@ -98,12 +105,12 @@ static void refusals_name_the_cause(void **state)
 {
 	(void)state;
 	expect_error("Report,\na,b\n1,2\n", "line 2: column 2 has a value, but no name in line 1");
-	expect_error("Report\na;b\n1;2\n", "no title above it");
-	expect_error("0.1,a.dat\n0.2,b.dat\n", "`0.1` is a value, not a name");
+	expect_error("Report\na,b\n1,2\n", "no title above it");
+	expect_error("1,a.dat\n2,b.dat\n", "`1` is a value, not a name");
 	expect_error("a,b\n\"1\n\",2\n3\n", "line 4: it has 1 of the 2 cells");
 	expect_error("a,b\n1,2\n\"3,4\n5,6\n", "line 3: a double quote is not closed");
 	expect_error("a,b\n1,2\na,b\n", "line 3: it repeats the column names");
-	expect_error("a b,a-b\n1,2\n", "would both be $COLUMN_a_b");
+	expect_error("a,a,a-1\n1,2,3\n", "would both be $COLUMN_a_1");
 	expect_error("a\nM\xfcller\n", "line 2 is not UTF-8");
 	expect_error("PK\x03\x04", "workbook");
 	expect_error("a,b\n", "no rows");
@@ -250,12 +257,19 @@ static void a_column_shares_its_argument_only_with_plain_text(void **state)
 		AUTO_BUFFER command = BUFFER_INIT(JOB_SIZE_MAX);
 		struct job_spec spec = spec_for(ARGV("program", argument), &command);
 
-		/* The client and the director agree. */
-		if (input_table_attach(&table, &spec) != is_allowed ||
+		if (strstr(argument, "\\{")) /* the lab recognized-mistakes has the escapes */
+			continue;
+		const bool is_attached = input_table_attach(&table, &spec);
+		const bool is_misspelt = !is_replaced && strchr(argument, '{') && !is_attached &&
+					 strstr(table.error, "is not a column");
+
+		/* The client and the director agree, but only the client looks for misspelt names. */
+		if ((is_attached || is_misspelt) != is_allowed ||
 		    !job_spec_validate(&spec) != is_allowed)
 			fail_msg("`%s` should be %s", argument,
 				 is_allowed ? "accepted" : "refused");
-		assert_int_equal(is_accepted(ARGV("sh", "-c", argument)), !is_replaced);
+		assert_int_equal(is_accepted(ARGV("sh", "-c", argument)),
+				 !is_replaced && !is_misspelt);
 		refused += !is_allowed;
 		replaced += is_allowed && is_replaced;
 	}
@@ -356,6 +370,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(spreadsheets_give_the_rows_of_a_clean_file),
+		cmocka_unit_test(the_header_alone_gives_the_separator),
 		cmocka_unit_test(only_quotes_keep_the_spaces_around_a_cell),
 		cmocka_unit_test(json_values_keep_their_spelling),
 		cmocka_unit_test(refusals_name_the_cause),

@@ -1,11 +1,13 @@
-/* Warnings about a job that is valid, but is unlikely to do what its submitter means. They change
- * neither the job nor the exit code. */
+/* Finds commands that are valid, but would not do what their submitter means. */
 #pragma once
 
 #include "cli/base/options.h"
 
-/* For syntax that belongs to a shell, to GNU parallel or to Slurm. */
-void command_warn_of_syntax(const struct command_line *line);
+/* Refuses syntax that belongs to a shell, to GNU parallel or to Slurm. Prints any error and returns
+ * the exit code. */
+int command_check_syntax(const struct command_line *line);
+/* Remove each backslash that keeps a placeholder from being refused. `words` are copies of the job's. */
+void command_remove_escapes(const struct command_line *line, char **words);
 /* Whether `word` names a local file that the job does not get. */
 bool command_lacks_file(const struct command_line *line, const char *word);
 /* For a command that names such a file; or else for `input_file`, one that a sweep's inputs name, or

@@ -1,0 +1,13 @@
+/* Encodes the command that follows `--`.
+ *
+ * With `--env PATH`, a worker that lacks one of the submitter's directories would find the system's
+ * program of the same name. So a program from such a directory gets its whole path. If the submitter's
+ * Python is in another such directory, a shell first checks that the worker has it, because scripts
+ * start Python by its name. */
+#pragma once
+
+#include "cli/base/options.h"
+#include "core/base/bytes.h"
+
+/* Prints any error and returns the exit code. */
+int command_words_encode(const struct command_line *line, struct buffer *out);

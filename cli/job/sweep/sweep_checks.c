@@ -1,0 +1,234 @@
+/* Compares a sweep's command and options with its inputs. */
+#include "cli/job/sweep/sweep_checks.h"
+
+#include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "cli/base/fail.h"
+#include "cli/job/submit/command_checks.h"
+#include "core/base/bytes_ops.h"
+#include "core/base/must.h"
+#include "core/base/text.h"
+#include "sched/job/arrays/row.h"
+#include "sched/job/arrays/row_paths.h"
+#include "sched/job/arrays/table_command.h"
+#include "sched/job/spec/submit_request.h"
+
+/* sched/job/arrays checks what every client submits. The options here exist only on a command line. */
+static int check_option(const struct command_line *line, const struct option_use *use,
+			const struct columns *columns)
+{
+	const char *name = use->option->name;
+	const bool has_column = columns_appear_in(columns, bytes_str(use->value));
+
+	if (text_has_prefix(name, "--each-") && use != option_find(line, name))
+		return fail(EXIT_USAGE,
+			    "%s takes one input, so `%.100s` would not be read; join the files, or "
+			    "use `--each NAME=A,B` for combinations",
+			    name, use->value);
+	if (!strcmp(name, "--directory") && row_path_has_column(columns, bytes_str(use->value)) &&
+	    option_is_set(line, "--download"))
+		return fail(EXIT_USAGE, ERROR_DOWNLOAD_FROM_ROW_DIRECTORY);
+	if (!has_column || text_has_prefix(name, "--each") || !strcmp(name, "--upload") ||
+	    !strcmp(name, "--download") || !strcmp(name, "--env") || !strcmp(name, "--directory") ||
+	    !strcmp(name, "--set"))
+		return EXIT_OK;
+	return fail(EXIT_USAGE,
+		    "a column is replaced in the command, --upload, --download, --env and "
+		    "--directory, but not in `%s %.100s`; %s",
+		    name, use->value,
+		    strcmp(name, "--results") != 0 ? "leave it out" : "use `--results-by COLUMN`");
+}
+
+/* A program of the system reads no variable of ours, unless it is given code of the user's. */
+static bool may_use_inputs(const struct command_line *line)
+{
+	/* These show variables, or serve to try a sweep out. */
+	static const char *const need_no_arguments[] = {"env",   "printenv", "true",
+							"false", "sleep",    "hostname"};
+	static const char *const options[] = {"--upload", "--directory", "--image", "--stdin",
+					      "--env"};
+	const char *program = line->job_argv[0];
+	char path[PATH_MAX];
+
+	for (size_t i = 0; i < sizeof(options) / sizeof(*options); i++)
+		if (option_is_set(line, options[i]))
+			return true;
+	for (uint32_t i = 0; i < line->job_argc; i++) {
+		const char *word = line->job_argv[i];
+
+		if (strpbrk(word, "{$/ ") || strstr(word, "WITAN_") ||
+		    strstr(word, COLUMN_VARIABLE_PREFIX) || !strcmp(word, "-m"))
+			return true;
+	}
+	for (size_t i = 0; i < sizeof(need_no_arguments) / sizeof(*need_no_arguments); i++)
+		if (!strcmp(program, need_no_arguments[i]))
+			return true;
+	snprintf(path, sizeof(path), "/usr/bin/%s", program);
+	return access(path, X_OK) != 0;
+}
+
+static int check_inputs_are_used(const struct command_line *line, const struct columns *columns)
+{
+	if (line->job_argc == 0 || may_use_inputs(line))
+		return EXIT_OK;
+	if (columns->count > 0)
+		return fail(
+			EXIT_USAGE,
+			"values are not appended to the command; write {%.*s} in it, or give the "
+			"program's path if it reads the variables",
+			BYTES_ARG(columns->names[0]));
+	return fail(EXIT_USAGE,
+		    "the line is not appended to the command; write `-- sh -c 'COMMAND "
+		    "\"$WITAN_LINE\"'`, or give the program's path if it reads that variable");
+}
+
+int sweep_check(const struct command_line *line, const struct line_file *inputs)
+{
+	struct columns columns;
+	int code = EXIT_OK;
+
+	if (inputs->lines.count == 0)
+		return EXIT_OK;
+	columns_read(buffer_bytes(&inputs->columns), &columns);
+	for (uint32_t i = 0; i < line->option_count && code == EXIT_OK; i++)
+		if (line->options[i].option->value)
+			code = check_option(line, &line->options[i], &columns);
+	return code == EXIT_OK ? check_inputs_are_used(line, &columns) : code;
+}
+
+/* --- Download paths --- */
+
+struct row_path {
+	struct id hash;
+	uint32_t row;
+};
+
+static int compare_row_paths(const void *a, const void *b)
+{
+	const struct row_path *x = a, *y = b;
+	const int order = memcmp(x->hash.b, y->hash.b, sizeof(x->hash.b));
+
+	return order != 0 ? order : (x->row > y->row) - (x->row < y->row);
+}
+
+/* Returns their number. Rows whose values make no path are left to row_downloads_attach(). */
+static uint32_t hash_row_paths(struct bytes pattern, const struct job_spec *spec, struct bytes rows,
+			       struct row_path *out)
+{
+	AUTO_BUFFER values = BUFFER_INIT(LINE_LENGTH_MAX);
+	AUTO_BUFFER path = BUFFER_INIT(DOWNLOAD_TEXT_MAX);
+	struct columns row;
+	uint32_t count = 0;
+
+	columns_read(spec->columns, &row);
+	for (uint32_t number = 1; rows.len > 0; number++) {
+		const struct bytes line = bytes_split(rows, '\n', &rows);
+
+		buffer_clear(&path);
+		if (!job_array_contains(&spec->array, number) ||
+		    !row_decode(line, row.values, row.count, &values) ||
+		    row_paths_expand_downloads(pattern, &row, &path))
+			continue;
+		crypto_generichash(out[count].hash.b, sizeof(out->hash.b), path.data, path.len,
+				   NULL, 0);
+		out[count++].row = number;
+	}
+	return count;
+}
+
+static int check_download(struct bytes pattern, const struct job_spec *spec,
+			  const struct line_file *inputs)
+{
+	struct row_path *paths = must_calloc(inputs->lines.count, sizeof(*paths));
+	const uint32_t count = hash_row_paths(pattern, spec, buffer_bytes(&inputs->text), paths);
+	int code = EXIT_OK;
+
+	qsort(paths, count, sizeof(*paths), compare_row_paths);
+	for (uint32_t i = 1; i < count && code == EXIT_OK; i++)
+		if (id_equal(paths[i - 1].hash, paths[i].hash))
+			code = fail(
+				EXIT_USAGE,
+				"rows %u and %u would download `%.*s` to the same path; add "
+				"`--results DIRECTORY`, which keeps the rows apart, or a column "
+				"in which they differ",
+				paths[i - 1].row, paths[i].row, BYTES_ARG(pattern));
+	free(paths);
+	return code;
+}
+
+int sweep_check_downloads(const struct command_line *line, const struct line_file *inputs,
+			  struct bytes request)
+{
+	struct submit_request job;
+	struct columns columns;
+	int code = EXIT_OK;
+
+	/* After `submit`, it is the fetch that chooses the directories. */
+	if (inputs->columns.len == 0 || !option_is_known(line, "--results") ||
+	    option_is_set(line, "--results"))
+		return EXIT_OK;
+	must_ok(submit_request_decode(request, &job));
+	columns_read(job.spec.columns, &columns);
+	for (struct bytes rest = job.spec.exec_options.files.download;
+	     rest.len > 0 && code == EXIT_OK;) {
+		const struct bytes pattern = bytes_split(rest, '\n', &rest);
+
+		if (row_path_has_column(&columns, pattern))
+			code = check_download(pattern, &job.spec, inputs);
+	}
+	return code;
+}
+
+/* --- Files that are not sent --- */
+
+static bool copy_if_unsent(const struct command_line *line, struct bytes word, char path[PATH_MAX])
+{
+	if (bytes_to_string(word, path, PATH_MAX) && !text_has_prefix(path, "../") &&
+	    command_lacks_file(line, path))
+		return true;
+	path[0] = '\0';
+	return false;
+}
+
+/* Tries the arguments too, for a name that is put together as in data/{name}.txt. */
+static void find_in_row(const struct command_line *line, struct bytes names, struct bytes row,
+			char path[PATH_MAX])
+{
+	AUTO_BUFFER command = BUFFER_INIT(JOB_SIZE_MAX);
+	AUTO_ROW_STORAGE storage = {0};
+	struct columns columns;
+	struct unpack u;
+
+	if (string_array_encode((const char *const *)line->job_argv, line->job_argc, &command) !=
+	    OK)
+		return;
+	struct job_spec element = {.command = buffer_bytes(&command), .columns = names};
+
+	if (columns_apply_row(&element, row, &storage))
+		return;
+	columns_of_element(&element, &columns);
+	for (uint32_t i = 0; i < columns.count; i++)
+		if (copy_if_unsent(line, columns.values[i], path))
+			return;
+	for (uint32_t left = unpack_init_array(&u, element.command); left > 0; left--)
+		if (copy_if_unsent(line, unpack_text(&u, JOB_TEXT_MAX), path))
+			return;
+}
+
+void sweep_find_unsent_file(const struct command_line *line, const struct line_file *inputs,
+			    char path[PATH_MAX])
+{
+	path[0] = '\0';
+	if (inputs->lines.count == 0 || line->job_argc == 0 || inputs->own_upload[0])
+		return;
+	const struct bytes first = bytes_before(buffer_bytes(&inputs->text), '\n');
+
+	if (inputs->columns.len > 0)
+		find_in_row(line, buffer_bytes(&inputs->columns), first, path);
+	else
+		(void)copy_if_unsent(line, first, path);
+}

@@ -1,0 +1,291 @@
+/* Refuses misspelt names, and values that could become code. */
+#include "sched/job/arrays/placeholder_check.h"
+
+#include <ctype.h>
+#include <string.h>
+
+#include "core/base/bytes_ops.h"
+#include "core/base/text.h"
+
+/* In one job. Each reads the whole argument and the environment. */
+#define VARIABLE_SEARCHES_MAX 16u
+
+/* Whether the table has several columns that it calls `name`. */
+static bool is_repeated(struct bytes name, const struct columns *columns)
+{
+	return columns_find_variable(columns, bytes_str(column_name_of(name, 1).s)) <
+		       columns->count &&
+	       columns_find_variable(columns, name) == columns->count;
+}
+
+/* Unlike the braces of JSON or awk. {}, {1}, {.} and {#} are habits from GNU parallel. But find and
+ * regular expressions use {} and {1} too, so those do not count in a job that uses a column. */
+bool placeholder_looks_like_name(struct bytes name, const struct columns *columns, bool uses_column)
+{
+	size_t digits = 0;
+
+	if (columns_find_variable(columns, name) < columns->count || is_repeated(name, columns))
+		return true;
+	while (digits < name.len && isdigit(name.data[digits]))
+		digits++;
+	if (digits == name.len)
+		return !uses_column;
+	for (size_t i = 0; i < name.len; i++)
+		if (!isalnum(name.data[i]) && !strchr("_.#/%", name.data[i]) && name.data[i] < 0x80)
+			return false;
+	return true;
+}
+
+/* Braces in an argument with other syntax are left to the program. */
+static bool has_unknown_name(struct bytes argument, const struct columns *columns, bool uses_column,
+			     struct bytes *unknown)
+{
+	bool is_found = false;
+
+	for (struct bytes before, name; placeholder_next(&argument, &before, &name);) {
+		if (!placeholder_is_plain_text(before))
+			return false;
+		if (!is_found && columns_find(columns, name) == columns->count &&
+		    placeholder_looks_like_name(name, columns, uses_column)) {
+			*unknown = name;
+			is_found = true;
+		}
+	}
+	return is_found && placeholder_is_plain_text(argument);
+}
+
+static bool uses_columns(struct bytes text, const struct columns *columns)
+{
+	return columns_appear_in(columns, text) ||
+	       (text.len > 0 && memmem(text.data, text.len, COLUMN_VARIABLE_PREFIX,
+				       strlen(COLUMN_VARIABLE_PREFIX)));
+}
+
+bool placeholder_is_in_command(const struct job_spec *spec, const struct columns *columns)
+{
+	struct unpack u;
+
+	for (uint32_t i = 0; i < job_spec_step_count(spec); i++)
+		for (uint32_t left = unpack_init_array(&u, job_spec_step(spec, i).command);
+		     left > 0; left--)
+			if (uses_columns(unpack_text(&u, JOB_TEXT_MAX), columns))
+				return true;
+	return false;
+}
+
+static bool find_misplaced(const struct job_spec *spec, const struct columns *columns,
+			   struct misplaced_column *out)
+{
+	for (uint32_t i = 0; i < job_spec_step_count(spec); i++)
+		if (columns_find_misplaced(columns, spec->exec_options.image.entrypoint,
+					   job_spec_step(spec, i).command, out))
+			return true;
+	return false;
+}
+
+static bool is_ascii(struct bytes text)
+{
+	for (size_t i = 0; i < text.len; i++)
+		if (text.data[i] >= 0x80)
+			return false;
+	return true;
+}
+
+/* Whether `text` has $COLUMN_name or ${COLUMN_name} for a name that is not ASCII. A shell ends the
+ * variable's name at the first such character, and silently expands another one. */
+static bool has_unreadable_variable(struct bytes text, const struct columns *columns,
+				    struct bytes *name)
+{
+	while (text.len > 0) {
+		(void)bytes_split(text, '$', &text);
+		(void)bytes_strip_prefix(&text, BYTES("{"));
+		if (!bytes_has_prefix(text, BYTES(COLUMN_VARIABLE_PREFIX)))
+			continue;
+		for (uint32_t i = 0; i < columns->count; i++) {
+			*name = columns->names[i];
+			if (!is_ascii(*name) &&
+			    bytes_has_prefix(text, bytes_str(column_variable(*name).s)))
+				return true;
+		}
+	}
+	return false;
+}
+
+static bool find_unreadable_variable(const struct job_spec *spec, const struct columns *columns,
+				     struct bytes *name)
+{
+	struct unpack u;
+
+	for (uint32_t i = 0; i < job_spec_step_count(spec); i++)
+		for (uint32_t left = unpack_init_array(&u, job_spec_step(spec, i).command);
+		     left > 0; left--)
+			if (has_unreadable_variable(unpack_text(&u, JOB_TEXT_MAX), columns, name))
+				return true;
+	return false;
+}
+
+static bool refuse_unreadable_variable(struct input_table *table, struct bytes name)
+{
+	return input_table_fail(table,
+				"a script or a text cannot contain {%.*s}, and a shell cannot read "
+				"its variable, whose name is not ASCII; rename the column, or pass "
+				"it as an argument: `sh -c 'PROGRAM \"TEXT $1\"' sh '{%.*s}'`",
+				BYTES_ARG(input_table_excerpt(name)), BYTES_ARG(name));
+}
+
+static bool refuse_misplaced(struct input_table *table, const struct misplaced_column *misplaced)
+{
+	const struct bytes name = input_table_excerpt(misplaced->name);
+	const struct bytes argument = input_table_excerpt(misplaced->argument);
+	const struct column_variable variable = column_variable(misplaced->name);
+
+	if (misplaced->is_script && misplaced->argument.len == misplaced->name.len + strlen("{}"))
+		return input_table_fail(table,
+					"{%.*s} as a script would run a value as code; if the "
+					"column holds commands, write the script as `eval \"$%s\"`",
+					BYTES_ARG(name), variable.s);
+	if (misplaced->is_script)
+		return input_table_fail(table,
+					"{%.*s} in the script `%.*s` would run a value as code; "
+					"write \"$%s\" in its place",
+					BYTES_ARG(name), BYTES_ARG(argument), variable.s);
+	return input_table_fail(
+		table,
+		"{%.*s} in `%.*s` is beside spaces, quotes or brackets, where a "
+		"value could run as code. In code, read the variable %s. For text, "
+		"put the whole argument in a column, or let a shell join it: `sh -c "
+		"'PROGRAM \"TEXT $%s\"'`",
+		BYTES_ARG(name), BYTES_ARG(argument), variable.s, variable.s);
+}
+
+struct column_list {
+	char s[INPUT_TABLE_MESSAGE_MAX / 2];
+};
+
+static struct column_list list_columns(const struct columns *columns)
+{
+	struct column_list list = {""};
+
+	for (uint32_t i = 0; i < columns->count; i++)
+		text_append(list.s, sizeof(list.s), " {%.*s}", BYTES_ARG(columns->names[i]));
+	return list;
+}
+
+static bool refuse_repeated(struct input_table *table, struct bytes name)
+{
+	return input_table_fail(table,
+				"several columns are named `%.*s`; rename one, or choose one by "
+				"its number, as in `%s`",
+				BYTES_ARG(input_table_excerpt(name)), column_name_of(name, 1).s);
+}
+
+static bool refuse_unknown(struct input_table *table, struct bytes name,
+			   const struct columns *columns)
+{
+	if (is_repeated(name, columns))
+		return refuse_repeated(table, name);
+	name = input_table_excerpt(name);
+	return input_table_fail(table,
+				"{%.*s} is not a column; to pass it as written, write '\\{%.*s}'; "
+				"the columns are%s",
+				BYTES_ARG(name), BYTES_ARG(name), list_columns(columns).s);
+}
+
+bool placeholder_check_names(struct input_table *table, struct bytes text,
+			     const struct columns *columns, bool uses_column)
+{
+	struct bytes unknown;
+
+	return !has_unknown_name(text, columns, uses_column, &unknown) ||
+	       refuse_unknown(table, unknown, columns);
+}
+
+/* Whether `text` has `name`, other than after $ or ${. It may then set that variable. */
+static bool may_set_variable(struct bytes text, struct bytes name)
+{
+	for (size_t i = 0; i + name.len <= text.len; i++)
+		if (memcmp(text.data + i, name.data, name.len) == 0 &&
+		    (i == 0 || (text.data[i - 1] != '$' && text.data[i - 1] != '{')))
+			return true;
+	return false;
+}
+
+/* Consume `rest` up to the next $COLUMN_name or ${COLUMN_name}. ${COLUMN_name:-default} and its like
+ * allow for a column that is absent. */
+static bool next_variable(struct bytes *rest, struct bytes *variable)
+{
+	while (rest->len > 0) {
+		(void)bytes_split(*rest, '$', rest);
+		const bool has_brace = bytes_strip_prefix(rest, BYTES("{"));
+		size_t len = 0;
+
+		while (len < rest->len && (isalnum(rest->data[len]) || rest->data[len] == '_' ||
+					   rest->data[len] >= 0x80))
+			len++;
+		*variable = bytes_of(rest->data, len);
+		if (bytes_has_prefix(*variable, BYTES(COLUMN_VARIABLE_PREFIX)) &&
+		    len > strlen(COLUMN_VARIABLE_PREFIX) &&
+		    (!has_brace || (len < rest->len && rest->data[len] == '}')))
+			return true;
+	}
+	return false;
+}
+
+/* A shell would expand the variable of a missing column to nothing. */
+static bool check_variables(struct input_table *table, struct bytes argument, struct bytes env,
+			    const struct columns *columns, uint32_t *searches)
+{
+	for (struct bytes rest = argument, variable;
+	     *searches < VARIABLE_SEARCHES_MAX && next_variable(&rest, &variable);) {
+		struct bytes name = variable;
+
+		if (columns_have_variable(columns, variable))
+			continue;
+		++*searches;
+		if (may_set_variable(argument, variable) || may_set_variable(env, variable))
+			continue;
+		(void)bytes_strip_prefix(&name, BYTES(COLUMN_VARIABLE_PREFIX));
+		if (is_repeated(name, columns))
+			return refuse_repeated(table, name);
+		variable = input_table_excerpt(variable);
+		return input_table_fail(
+			table,
+			"$%.*s is not the variable of a column; if it may be unset, "
+			"write ${%.*s-}; the columns are%s",
+			BYTES_ARG(variable), BYTES_ARG(variable), list_columns(columns).s);
+	}
+	return true;
+}
+
+bool placeholder_check_command(struct input_table *table, const struct job_spec *spec,
+			       bool uses_column)
+{
+	struct misplaced_column misplaced;
+	struct columns columns;
+	struct bytes unreadable;
+	uint32_t searches = 0;
+	struct unpack u;
+
+	columns_read(spec->columns, &columns);
+	if (find_unreadable_variable(spec, &columns, &unreadable))
+		return refuse_unreadable_variable(table, unreadable);
+	if (find_misplaced(spec, &columns, &misplaced)) {
+		if (!is_ascii(misplaced.name))
+			return refuse_unreadable_variable(table, misplaced.name);
+		if (!misplaced.is_script &&
+		    !placeholder_check_names(table, misplaced.argument, &columns, false))
+			return false;
+		return refuse_misplaced(table, &misplaced);
+	}
+	for (uint32_t i = 0; i < job_spec_step_count(spec); i++) {
+		for (uint32_t left = unpack_init_array(&u, job_spec_step(spec, i).command);
+		     left > 0; left--) {
+			const struct bytes argument = unpack_text(&u, JOB_TEXT_MAX);
+
+			if (!placeholder_check_names(table, argument, &columns, uses_column) ||
+			    !check_variables(table, argument, spec->env, &columns, &searches))
+				return false;
+		}
+	}
+	return true;
+}
