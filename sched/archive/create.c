@@ -179,14 +179,21 @@ static bool add_regular(struct creator *c, const FTSENT *file, const char *name)
 	}
 	describe(c, TAR_FILE, name, file->fts_statp);
 	describe_holes(c, fd, file->fts_statp);
-	const bool ok = write_header(c) && write_content(c, fd, file->fts_path);
+	bool ok = write_header(c) && write_content(c, fd, file->fts_path);
 	struct stat now;
 
 	if (ok && fstat(fd, &now) == 0 &&
 	    (now.st_size != file->fts_statp->st_size ||
-	     memcmp(&now.st_mtim, &file->fts_statp->st_mtim, sizeof(now.st_mtim)) != 0))
-		report("warning: %s changed while it was read; its copy may be inconsistent",
-		       file->fts_path);
+	     memcmp(&now.st_mtim, &file->fts_statp->st_mtim, sizeof(now.st_mtim)) != 0)) {
+		if (c->tolerate_changes)
+			report("warning: %s changed while it was read; its copy may be "
+			       "inconsistent",
+			       file->fts_path);
+		else
+			ok = report("%s changed while it was read; try again once it is complete, "
+				    "or list it in .witanignore",
+				    file->fts_path);
+	}
 	close(fd);
 	return ok;
 }

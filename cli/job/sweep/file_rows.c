@@ -18,16 +18,20 @@ static const char *const column_names[] = {"path", "name", "stem"};
 
 #define COLUMN_COUNT ((uint32_t)(sizeof(column_names) / sizeof(*column_names)))
 
-static int warn_of_unreadable(const char *path, int errnum)
+/* Returns non-zero to end the search. */
+static int report_unreadable(const char *path, int errnum)
 {
-	if (errnum != ENOENT && errnum != ENOTDIR)
-		fail(EXIT_OK, "warning: --each-file cannot list %s: %s", path, strerror(errnum));
-	return 0;
+	if (errnum == ENOENT || errnum == ENOTDIR)
+		return EXIT_OK;
+	return fail(
+		EXIT_USAGE,
+		"--each-file cannot list %s: %s; make it readable, or leave it out of the pattern",
+		path, strerror(errnum));
 }
 
 /* The name of a directory is no pattern, whatever its characters. Nor is that of a file, if it matches
- * nothing. */
-static void expand(const char *pattern, glob_t *found)
+ * nothing. Returns false after printing an error. */
+static bool expand(const char *pattern, glob_t *found)
 {
 	AUTO_BUFFER text = BUFFER_INIT(SIZE_MAX);
 	struct stat st;
@@ -45,9 +49,9 @@ static void expand(const char *pattern, glob_t *found)
 	if (is_directory)
 		buffer_must_append(&text, BYTES("/*"));
 	buffer_must_append(&text, bytes_of("", 1));
-	(void)glob((const char *)text.data,
-		   GLOB_BRACE | GLOB_TILDE | (exists && !is_directory ? GLOB_NOCHECK : 0),
-		   warn_of_unreadable, found);
+	return glob((const char *)text.data,
+		    GLOB_BRACE | GLOB_TILDE | (exists && !is_directory ? GLOB_NOCHECK : 0),
+		    report_unreadable, found) != GLOB_ABORTED;
 }
 
 static bool is_outside(const char *path)
@@ -125,7 +129,8 @@ int file_rows_read(const char *pattern, bool is_uploaded, struct input_table *ta
 
 		must(is_added);
 	}
-	expand(pattern, &found);
+	if (!expand(pattern, &found))
+		code = EXIT_USAGE;
 	for (size_t i = 0; i < found.gl_pathc && code == EXIT_OK; i++) {
 		if (file_is_regular(found.gl_pathv[i]))
 			code = add_file(found.gl_pathv[i], is_uploaded, table, upload);

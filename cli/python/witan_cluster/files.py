@@ -8,6 +8,7 @@ import json
 import logging
 import os
 import shutil
+import stat
 import subprocess
 import tarfile
 import tempfile
@@ -42,11 +43,26 @@ def normalize_entry(entry: tarfile.TarInfo) -> tarfile.TarInfo | None:
 
 
 class Packer(tarfile.TarFile):
+    def __init__(self, *arguments: Any, **options: Any) -> None:
+        super().__init__(*arguments, **options)
+        self.identities: dict[str, tuple[int, int] | None] = {}  # by name; None for a directory
+
+    def gettarinfo(self, name: Any = None, arcname: str | None = None, fileobj: Any = None) -> tarfile.TarInfo:
+        status = os.lstat(name)
+        identity = None if stat.S_ISDIR(status.st_mode) else (status.st_dev, status.st_ino)
+        if self.identities.setdefault(os.path.normpath(arcname or name), identity) != identity:
+            raise WitanError(f"cannot upload {name}: another file is uploaded as {arcname} too; rename one, or upload "
+                             "a directory above both")
+        return super().gettarinfo(name, arcname, fileobj)
+
     def addfile(self, tarinfo: tarfile.TarInfo, fileobj: IO[bytes] | None = None) -> None:
         getattr(self, "inodes").clear()  # so that hard links become copies
         super().addfile(tarinfo, fileobj)
         if fileobj and tarinfo.size == 0 and fileobj.read(1):  # as in /proc
             raise WitanError(f"cannot read {tarinfo.name}: its size is not that of its content; use a copy of it")
+        status = os.fstat(fileobj.fileno()) if fileobj else None
+        if status and (status.st_size, status.st_mtime) != (tarinfo.size, tarinfo.mtime):
+            raise WitanError(f"{tarinfo.name} changed while it was read; try again once it is complete")
 
 
 def pack(paths: list[str], out: IO[bytes]) -> None:
