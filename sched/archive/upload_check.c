@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "core/base/bytes_ops.h"
 #include "core/base/grow.h"
 #include "core/base/limits.h"
 #include "core/base/must.h"
@@ -76,6 +77,19 @@ static void set_entry(struct checked_entry *entry, const char *path, const char 
 	entry->link_target = must_strdup(target);
 }
 
+/* As in `--upload . --upload LINK`, which sends what the link leads to in its place. */
+static bool follows_link(const struct checked_entry *entry, const char *path)
+{
+	char name[PATH_MAX];
+	struct stat st;
+	size_t len = strlen(path);
+
+	while (len > 1 && path[len - 1] == '/')
+		len--;
+	return S_ISLNK(entry->mode) && bytes_to_string(bytes_of(path, len), name, sizeof(name)) &&
+	       lstat(name, &st) == 0 && st.st_dev == entry->device && st.st_ino == entry->inode;
+}
+
 bool upload_check_add(struct upload_check *check, const char *path, const char *name,
 		      const struct stat *st)
 {
@@ -94,7 +108,7 @@ bool upload_check_add(struct upload_check *check, const char *path, const char *
 	if (existed && !(S_ISDIR(entry->mode) && S_ISDIR(st->st_mode)))
 		check->has_repeated_name = true;
 	if (existed && (entry->device != st->st_dev || entry->inode != st->st_ino) &&
-	    !(S_ISDIR(entry->mode) && S_ISDIR(st->st_mode)))
+	    !(S_ISDIR(entry->mode) && S_ISDIR(st->st_mode)) && !follows_link(entry, path))
 		return report("cannot upload %s: another file is uploaded as %s too; rename one, "
 			      "or upload a directory above both",
 			      path, name);

@@ -123,9 +123,10 @@ static bool is_placeholder(const struct refused_words *refused, bool may_be_fore
 static bool may_have_foreign(const struct refused_words *refused, uint32_t position,
 			     const char *word)
 {
-	/* + starts date's format. */
+	/* + starts date's format. JSON and programming languages have {} of their own. */
 	return refused->has_foreign && position > 0 && position < refused->end &&
-	       !MATCHES(word, "+*", "*find *", "*xargs *", "*parallel *");
+	       !MATCHES(word, "+*", "*find *", "*xargs *", "*parallel *", "*\":*", "*[[:alpha:]](*",
+			"* = {}*");
 }
 
 void command_remove_escapes(const struct command_line *line, char **words)

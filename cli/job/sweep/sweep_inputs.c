@@ -11,6 +11,7 @@
 #include "cli/base/fail.h"
 #include "cli/job/files/files_child.h"
 #include "cli/job/files/job_sources.h"
+#include "cli/job/submit/command_words.h"
 #include "cli/job/submit/standard_input.h"
 #include "cli/job/sweep/file_rows.h"
 #include "cli/job/sweep/results_index.h"
@@ -18,6 +19,7 @@
 #include "core/os/fd.h"
 #include "sched/job/arrays/row.h"
 #include "sched/job/arrays/row_paths.h"
+#include "sched/job/arrays/table_command.h"
 #include "sched/proto/files/prepare_protocol.h"
 
 /* Files in place may add up to terabytes, so a larger one counts by its size and time. */
@@ -107,14 +109,16 @@ static void add_file_of_row(void *context, const struct columns *row)
 	append_number(files->own, hash);
 }
 
-/* A relative path is in place only if the job has a directory, and an absolute one only outside an
- * image. */
-static void add_script(const struct job_spec *spec, struct bytes word, struct sweep_inputs *out)
+/* A relative path is in place only if all rows have one directory, and an absolute one only outside
+ * an image. */
+static void add_script(const struct job_spec *spec, struct bytes word, bool has_row_directory,
+		       struct sweep_inputs *out)
 {
 	const bool is_absolute = bytes_has_prefix(word, BYTES("/"));
 	char path[PATH_MAX];
 
-	if (is_absolute ? spec->exec_options.image.reference[0] != '\0' : !spec->directory[0])
+	if (is_absolute ? spec->exec_options.image.reference[0] != '\0'
+			: !spec->directory[0] || has_row_directory)
 		return;
 	snprintf(path, sizeof(path), "%s/%.*s", is_absolute ? "" : spec->directory,
 		 BYTES_ARG(word));
@@ -126,27 +130,76 @@ static void add_script(const struct job_spec *spec, struct bytes word, struct sw
 	out->coverage.has_files_in_place = true;
 }
 
+struct words {
+	struct unpack u;
+	uint32_t left;
+};
+
+/* Empty at the end. */
+static struct bytes next_word(struct words *words)
+{
+	if (words->left == 0)
+		return BYTES("");
+	words->left--;
+	return unpack_text(&words->u, JOB_TEXT_MAX);
+}
+
+/* `words` follow /bin/sh. If witan has put that in front of the command, this skips its arguments. */
+static bool skip_own_shell(struct words *words)
+{
+	struct words rest = *words;
+	const bool has_script = bytes_equal(next_word(&rest), BYTES("-c"));
+	const struct bytes script = next_word(&rest);
+
+	if (!has_script || !(bytes_has_prefix(script, BYTES(PYTHON_GUARD_START)) ||
+			     bytes_has_prefix(script, BYTES(JOINING_SCRIPT_START " \"${1}\""))))
+		return false;
+	(void)next_word(&rest); /* $0 */
+	*words = rest;
+	return true;
+}
+
+/* Returns the word after the options and variables of env. */
+static struct bytes skip_env(struct words *words, bool *changes_directory)
+{
+	for (;;) {
+		const struct bytes word = next_word(words);
+
+		if (bytes_has_prefix(word, BYTES("--chdir=")))
+			*changes_directory = true;
+		else if (bytes_equal(word, BYTES("-S")))
+			(void)next_word(words);
+		else if (!bytes_has_prefix(word, BYTES("-")) &&
+			 bytes_before(word, '=').len == word.len)
+			return word;
+	}
+}
+
 /* The program if it has a path, or else its first operand, as in `python3 -u fit.py`. Other arguments
  * may name files that the job writes. */
 static void add_script_of_command(const struct job_spec *spec, struct bytes command,
 				  struct sweep_inputs *out)
 {
-	struct unpack u;
-	uint32_t left = unpack_init_array(&u, command);
+	struct words words;
+	bool has_row_directory = false;
 
-	if (left-- == 0)
-		return;
-	struct bytes word = unpack_text(&u, JOB_TEXT_MAX);
+	words.left = unpack_init_array(&words.u, command);
+	struct bytes program = next_word(&words), operand;
 
-	if (word.len > 0 && memchr(word.data, '/', word.len))
-		add_script(spec, word, out);
-	for (; left > 0; left--) {
-		word = unpack_text(&u, JOB_TEXT_MAX);
-		if (!bytes_has_prefix(word, BYTES("-"))) {
-			add_script(spec, word, out);
-			return;
-		}
+	for (;;) {
+		if (bytes_equal(program, BYTES(ENV_PROGRAM)) || bytes_equal(program, BYTES("env")))
+			program = skip_env(&words, &has_row_directory);
+		else if (bytes_equal(program, BYTES("/bin/sh")) && skip_own_shell(&words))
+			program = next_word(&words);
+		else
+			break;
 	}
+	do
+		operand = next_word(&words);
+	while (bytes_has_prefix(operand, BYTES("-")));
+	if (bytes_before(program, '/').len < program.len)
+		add_script(spec, program, has_row_directory, out);
+	add_script(spec, operand, has_row_directory, out);
 }
 
 static void add_files_in_place(const struct line_file *table, const struct job_spec *spec,

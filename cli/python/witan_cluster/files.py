@@ -74,6 +74,9 @@ def pack(paths: list[str], out: IO[bytes]) -> None:
             for path in (os.path.normpath(path) for path in paths):
                 is_outside = os.path.isabs(path) or path.split(os.sep)[0] == ".."
                 name = os.path.basename(os.path.abspath(path)) if is_outside else path
+                status = os.lstat(path)
+                if archive.identities.get(name) == (status.st_dev, status.st_ino):
+                    del archive.identities[name]  # a link may give way to what it leads to
                 archive.add(os.path.realpath(path), name, filter=normalize_entry)
     except HasIgnoreFile:
         if not shutil.which("witan-files"):

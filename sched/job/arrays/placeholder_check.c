@@ -45,7 +45,10 @@ static bool has_unknown_name(struct bytes argument, const struct columns *column
 	for (struct bytes before, name; placeholder_next(&argument, &before, &name);) {
 		if (!placeholder_is_plain_text(before))
 			return false;
-		if (!is_found && columns_find(columns, name) == columns->count &&
+		const bool is_format =
+			before.len > 0 && before.data[before.len - 1] == '%'; /* curl's %{url} */
+
+		if (!is_found && !is_format && columns_find(columns, name) == columns->count &&
 		    placeholder_looks_like_name(name, columns, uses_column)) {
 			*unknown = name;
 			is_found = true;

@@ -9,7 +9,7 @@
 #include "core/base/must.h"
 #include "sched/job/arrays/placeholder_check.h"
 
-#define ENV_PROGRAM "/usr/bin/env"
+#define PIECE_VARIABLE "ENV_PIECE_"
 
 struct word_list {
 	struct buffer packed;
@@ -21,6 +21,10 @@ struct rewriter {
 	struct columns columns;
 	bool uses_column;
 	struct word_list prefix; /* the arguments of env, as the user wrote their values */
+	/* Variables with both text and columns. The checks see them as they were written. */
+	struct word_list joined;
+	struct word_list joining; /* what follows `prefix` in their place */
+	uint32_t piece_count;
 };
 
 static void add_word(struct word_list *list, struct bytes word)
@@ -164,6 +168,15 @@ static void add_argument(const struct rewriter *r, struct bytes argument, bool i
 	} while (rest.len > 0);
 }
 
+static void add_arguments(const struct rewriter *r, const struct word_list *list,
+			  bool is_for_checks, struct command_draft *draft)
+{
+	struct unpack u = unpack_of(buffer_bytes(&list->packed));
+
+	for (uint32_t left = list->count; left > 0; left--)
+		add_argument(r, unpack_text(&u, JOB_SIZE_MAX), is_for_checks, draft);
+}
+
 /* env would take a program with = in its name for a variable. */
 static bool can_follow_env(const struct rewriter *r, struct bytes command)
 {
@@ -184,12 +197,12 @@ static bool rewrite_command(const struct rewriter *r, const struct job_spec *spe
 	struct command_draft draft = {.words.packed = BUFFER_INIT(SIZE_MAX),
 				      .script = BUFFER_INIT(SIZE_MAX)};
 	struct word_list shell = {.packed = BUFFER_INIT(SIZE_MAX)};
-	struct unpack u = unpack_of(buffer_bytes(&r->prefix.packed));
 	const char *problem = NULL;
+	struct unpack u;
 
-	buffer_must_append(&draft.script, BYTES("exec"));
-	for (uint32_t left = r->prefix.count; left > 0; left--)
-		add_argument(r, unpack_text(&u, JOB_SIZE_MAX), is_for_checks, &draft);
+	buffer_must_append(&draft.script, BYTES(JOINING_SCRIPT_START));
+	add_arguments(r, &r->prefix, is_for_checks, &draft);
+	add_arguments(r, is_for_checks ? &r->joined : &r->joining, is_for_checks, &draft);
 	for (uint32_t left = unpack_init_array(&u, command); left > 0; left--)
 		add_argument(r, unpack_text(&u, JOB_TEXT_MAX), is_for_checks, &draft);
 	if (draft.has_pieces) {
@@ -299,9 +312,77 @@ static bool sets_variable(struct unpack rest, uint32_t count, struct bytes name)
 	return false;
 }
 
+static bool is_one_column(const struct rewriter *r, struct bytes text)
+{
+	struct bytes before, name;
+
+	return placeholder_next(&text, &before, &name) && before.len == 0 && text.len == 0 &&
+	       columns_find(&r->columns, name) < r->columns.count;
+}
+
+/* Gives `text` a variable in `list`, and appends a reference to that. */
+static void add_piece(struct rewriter *r, struct bytes text, struct word_list *list,
+		      struct buffer *references)
+{
+	char piece[sizeof("${" PIECE_VARIABLE "4294967295}")];
+	AUTO_BUFFER entry = BUFFER_INIT(SIZE_MAX);
+
+	if (text.len == 0)
+		return;
+	snprintf(piece, sizeof(piece), PIECE_VARIABLE "%u=", ++r->piece_count);
+	buffer_must_append(&entry, bytes_str(piece));
+	buffer_must_append(&entry, text);
+	add_word(list, buffer_bytes(&entry));
+	snprintf(piece, sizeof(piece), "${" PIECE_VARIABLE "%u}", r->piece_count);
+	buffer_must_append(references, bytes_str(piece));
+}
+
+/* Listings show a command, but not the values of variables, which may have a password. So the text
+ * around the columns stays in the environment. */
+static void split_variable(struct rewriter *r, struct bytes entry, struct word_list *kept,
+			   struct buffer *references)
+{
+	AUTO_BUFFER text = BUFFER_INIT(SIZE_MAX);
+
+	(void)resolve(r, entry, ESCAPE_AS_PIECES, &text);
+	buffer_must_append(references, BYTES(" "));
+	for (struct bytes parts = buffer_bytes(&text); parts.len > 0;) {
+		struct bytes rest = bytes_split(parts, '\0', &parts);
+
+		for (struct bytes before, name; placeholder_next(&rest, &before, &name);) {
+			const bool is_column = columns_find(&r->columns, name) < r->columns.count;
+
+			add_piece(r, before, kept, references);
+			add_piece(r, bytes_of(name.data - 1, name.len + 2),
+				  is_column ? &r->joining : kept, references);
+		}
+		add_piece(r, rest, kept, references);
+	}
+}
+
+/* env -S neither splits nor interprets the value of ${NAME}. */
+static bool join_pieces(struct rewriter *r, struct bytes references)
+{
+	AUTO_BUFFER word = BUFFER_INIT(SIZE_MAX);
+
+	for (uint32_t i = 1; i <= r->piece_count; i++) {
+		char option[sizeof("-u" PIECE_VARIABLE "4294967295 ")];
+
+		snprintf(option, sizeof(option), "-u" PIECE_VARIABLE "%u ", i);
+		buffer_must_append(&word, bytes_str(option));
+	}
+	buffer_must_append(&word, BYTES("--"));
+	buffer_must_append(&word, references);
+	add_word(&r->joining, BYTES(ENV_PROGRAM));
+	add_word(&r->joining, BYTES("-S"));
+	add_word(&r->joining, buffer_bytes(&word));
+	return word.len <= JOB_TEXT_MAX || input_table_fail(r->table, ERROR_JOB_TOO_LARGE);
+}
+
 static bool move_variables(struct rewriter *r, struct job_spec *spec, struct word_list *kept)
 {
 	AUTO_BUFFER text = BUFFER_INIT(SIZE_MAX);
+	AUTO_BUFFER references = BUFFER_INIT(SIZE_MAX);
 	struct unpack u;
 
 	for (uint32_t left = unpack_init_array(&u, spec->env); left > 0; left--) {
@@ -318,9 +399,19 @@ static bool move_variables(struct rewriter *r, struct job_spec *spec, struct wor
 				add_word(&r->prefix, BYTES(ENV_PROGRAM));
 				add_word(&r->prefix, BYTES("--"));
 			}
-			add_word(&r->prefix, entry);
+			struct bytes value;
+
+			(void)bytes_split(entry, '=', &value);
+			if (is_one_column(r, value)) {
+				add_word(&r->prefix, entry);
+			} else {
+				add_word(&r->joined, entry);
+				split_variable(r, entry, kept, &references);
+			}
 		}
 	}
+	if (r->joined.count > 0 && !join_pieces(r, buffer_bytes(&references)))
+		return false;
 	if (spec->env.len == 0)
 		return true;
 	if (!encode_words(kept, &(struct word_list){0}, &r->table->job.env))
@@ -354,7 +445,10 @@ static bool check_commands(const struct rewriter *r, const struct job_spec *spec
 
 bool table_command_prepare(struct input_table *table, struct job_spec *spec)
 {
-	struct rewriter r = {.table = table, .prefix.packed = BUFFER_INIT(SIZE_MAX)};
+	struct rewriter r = {.table = table,
+			     .prefix.packed = BUFFER_INIT(SIZE_MAX),
+			     .joined.packed = BUFFER_INIT(SIZE_MAX),
+			     .joining.packed = BUFFER_INIT(SIZE_MAX)};
 	struct word_list variables = {.packed = BUFFER_INIT(SIZE_MAX)};
 
 	row_storage_fini(&table->job);
@@ -368,6 +462,8 @@ bool table_command_prepare(struct input_table *table, struct job_spec *spec)
 	ok = ok && check_attributes(&r, spec) && check_commands(&r, spec) &&
 	     rewrite_commands(&r, spec, false, &table->job.command);
 	buffer_fini(&r.prefix.packed);
+	buffer_fini(&r.joined.packed);
+	buffer_fini(&r.joining.packed);
 	buffer_fini(&variables.packed);
 	return ok;
 }
