@@ -8,6 +8,7 @@ import json
 import logging
 import os
 import shutil
+import stat
 import subprocess
 import tarfile
 import tempfile
@@ -42,11 +43,26 @@ def normalize_entry(entry: tarfile.TarInfo) -> tarfile.TarInfo | None:
 
 
 class Packer(tarfile.TarFile):
+    def __init__(self, *arguments: Any, **options: Any) -> None:
+        super().__init__(*arguments, **options)
+        self.identities: dict[str, tuple[int, int] | None] = {}  # by name; None for a directory
+
+    def gettarinfo(self, name: Any = None, arcname: str | None = None, fileobj: Any = None) -> tarfile.TarInfo:
+        status = os.lstat(name)
+        identity = None if stat.S_ISDIR(status.st_mode) else (status.st_dev, status.st_ino)
+        if self.identities.setdefault(os.path.normpath(arcname or name), identity) != identity:
+            raise WitanError(f"cannot upload {name}: another file is uploaded as {arcname} too; rename one, or upload "
+                             "a directory above both")
+        return super().gettarinfo(name, arcname, fileobj)
+
     def addfile(self, tarinfo: tarfile.TarInfo, fileobj: IO[bytes] | None = None) -> None:
         getattr(self, "inodes").clear()  # so that hard links become copies
         super().addfile(tarinfo, fileobj)
         if fileobj and tarinfo.size == 0 and fileobj.read(1):  # as in /proc
             raise WitanError(f"cannot read {tarinfo.name}: its size is not that of its content; use a copy of it")
+        status = os.fstat(fileobj.fileno()) if fileobj else None
+        if status and (status.st_size, status.st_mtime) != (tarinfo.size, tarinfo.mtime):
+            raise WitanError(f"{tarinfo.name} changed while it was read; try again once it is complete")
 
 
 def pack(paths: list[str], out: IO[bytes]) -> None:
@@ -58,6 +74,9 @@ def pack(paths: list[str], out: IO[bytes]) -> None:
             for path in (os.path.normpath(path) for path in paths):
                 is_outside = os.path.isabs(path) or path.split(os.sep)[0] == ".."
                 name = os.path.basename(os.path.abspath(path)) if is_outside else path
+                status = os.lstat(path)
+                if archive.identities.get(name) == (status.st_dev, status.st_ino):
+                    del archive.identities[name]  # a link may give way to what it leads to
                 archive.add(os.path.realpath(path), name, filter=normalize_entry)
     except HasIgnoreFile:
         if not shutil.which("witan-files"):
