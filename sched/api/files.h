@@ -143,7 +143,7 @@ struct results_page {
 	uint64_t receipt;      /* for RPC_RESULTS_CONFIRM; 0 if this caller cannot confirm */
 	uint32_t released;     /* elements from this page to the next that the owner has given up */
 	uint32_t count;
-	struct result_source sources[RESULT_SOURCES_MAX]; /* later ones override earlier ones */
+	struct result_source sources[RESULT_SOURCES_MAX]; /* by index, and then by step */
 };
 
 MUST_USE enum err results_page_encode(const struct results_page *page, struct buffer *out);

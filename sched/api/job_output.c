@@ -158,6 +158,20 @@ static bool is_record_reliable(const struct job_output *r)
 	       step_results_at(status->step_results, status->step).state != STEP_SKIPPED;
 }
 
+/* The record also has the sizes of each step's last attempt. A worker keeps no files for an attempt that
+ * has succeeded without output. EXIT_RUN_FAILED may mean that the sizes are unknown. */
+static bool is_step_recorded_as_silent(const struct job_output *r)
+{
+	const struct step_result result =
+		step_results_at(r->attempts.status->step_results, r->attempts.at.step);
+	const bool has_sizes = result.state == STEP_SUCCEEDED ||
+			       (result.state == STEP_FAILED && result.exit_code != EXIT_RUN_FAILED);
+
+	return has_sizes && result.attempt == r->attempts.at.attempt &&
+	       (!r->merge.selected[STREAM_OUT] || result.out_size == 0) &&
+	       (!r->merge.selected[STREAM_ERR] || result.err_size == 0);
+}
+
 static uint64_t recorded_size(const struct job_output *r, uint32_t stream)
 {
 	if (!r->merge.selected[stream])
@@ -248,7 +262,7 @@ static void give_up(struct job_output *r, struct bytes reason, bool may_return)
 
 	if (is_recorded(r))
 		deliver_recorded_tails(r, loss);
-	else
+	else if (!is_step_recorded_as_silent(r))
 		r->sink.on_loss(r->sink.merge.context, &loss);
 	move_to(r, OUTPUT_DRAINED);
 }
@@ -261,7 +275,7 @@ static bool is_worth_waiting_for(const struct job_output *r, uint64_t now_us)
 		return false;
 	if (r->sighting == SIGHTING_ABANDONED)
 		return false;
-	return !record_has_the_rest(r) && has_patience(r, now_us);
+	return !record_has_the_rest(r) && !is_step_recorded_as_silent(r) && has_patience(r, now_us);
 }
 
 /* The worker does not know an attempt whose assignment is on its way, or that it has refused. */

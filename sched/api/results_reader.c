@@ -288,6 +288,47 @@ void results_reader_scan(const struct results_reader *reader, struct bytes entri
 	result_losses_scan(losses, entries);
 }
 
+struct bytes results_reader_merge(const struct results_reader *reader, struct bytes entries,
+				  struct result_origin origin, struct result_merger *merger)
+{
+	if (!merger)
+		return entries;
+	if (reader->offset == RESULTS_HEADER_SIZE + entries.len)
+		result_merger_begin_archive(merger, origin, reader->changed_size);
+	return result_merger_pass(merger, entries);
+}
+
+static bool are_of_one_job(const struct results_page *page, uint32_t a, uint32_t b)
+{
+	return b < page->count &&
+	       id_equal(page->sources[a].attempt.job, page->sources[b].attempt.job);
+}
+
+void results_page_put_last_step_first(struct results_page *page)
+{
+	for (uint32_t start = 0, end = 0; start < page->count; start = end) {
+		while (are_of_one_job(page, start, end))
+			end++;
+		for (uint32_t low = start, high = end - 1; low < high; low++, high--) {
+			const struct result_source source = page->sources[low];
+
+			page->sources[low] = page->sources[high];
+			page->sources[high] = source;
+		}
+	}
+}
+
+struct result_origin results_page_origin(const struct results_page *page, uint32_t source)
+{
+	const struct result_source *s = &page->sources[source];
+	const bool is_element = !id_equal(s->attempt.job, page->job);
+	const bool has_steps = are_of_one_job(page, source, source + 1) ||
+			       (source > 0 && are_of_one_job(page, source, source - 1));
+
+	return (struct result_origin){.element = is_element ? s->index : ORIGIN_NONE,
+				      .step = has_steps ? s->attempt.step : ORIGIN_NONE};
+}
+
 void results_page_end_source(const struct results_page *page, uint32_t source,
 			     struct result_losses *losses)
 {

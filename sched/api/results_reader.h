@@ -9,7 +9,7 @@
 #include "core/machine/outbox.h"
 #include "sched/api/files.h"
 #include "sched/proto/messages/output_protocol.h"
-#include "sched/proto/results/result_losses.h"
+#include "sched/proto/results/result_merger.h"
 
 /* Checksums in memory, which cover 256 MiB. */
 #define READER_CHECKSUMS_MAX 1024u
@@ -81,6 +81,12 @@ struct results_text results_reader_failure(const struct results_reader *reader, 
 /* Pass the entries that were just taken to `losses`. */
 void results_reader_scan(const struct results_reader *reader, struct bytes entries,
 			 struct result_losses *losses);
+/* Pass them to `merger` too, and return what to deliver. Without one, that is `entries`. */
+struct bytes results_reader_merge(const struct results_reader *reader, struct bytes entries,
+				  struct result_origin origin, struct result_merger *merger);
+/* Reverse the sources of each job, so that the last step or task keeps the names of its files. */
+void results_page_put_last_step_first(struct results_page *page);
+struct result_origin results_page_origin(const struct results_page *page, uint32_t source);
 /* Call after a source was read whole. Tells `losses` if it is the last of an array's element. */
 void results_page_end_source(const struct results_page *page, uint32_t source,
 			     struct result_losses *losses);

@@ -162,7 +162,7 @@ static bool write_results(struct submitted_files *files, struct earlier_results 
 	const struct bytes patterns = files->plan->download;
 	struct results_writer *writer = results_writer_open(FILES_RESULTS_FD);
 	struct uploaded_files uploaded;
-	const struct result_sources sources = {patterns, &uploaded, earlier};
+	const struct result_sources sources = {patterns, &uploaded, earlier, true};
 	uint64_t changed_size = 0;
 
 	uploaded_files_init(&uploaded);
@@ -224,7 +224,7 @@ static void save_checkpoint(void)
 	const struct files_plan *plan = submitted.plan;
 	struct uploaded_files uploaded;
 	const struct checkpoint_results results = {
-		.sources = {plan->download, &uploaded, submitted.earlier},
+		.sources = {plan->download, &uploaded, submitted.earlier, true},
 		.kill_time_us = kill_time_us};
 
 	uploaded_files_init(&uploaded);

@@ -13,7 +13,9 @@
 #include <unistd.h>
 
 #include "core/base/minmax.h"
+#include "core/os/fd.h"
 #include "sched/archive/ignore.h"
+#include "sched/archive/link_target.h"
 #include "sched/archive/results_writer.h"
 #include "sched/archive/tar_writer.h"
 #include "sched/archive/upload_check.h"
@@ -26,6 +28,8 @@
 #define DATA_RANGES_MAX 10000u
 /* The depth of the directories above an upload path, which has depth 0. */
 #define PARENT_LEVEL (-1)
+/* Below a link's target. Each level takes a descriptor and stack space. */
+#define LINKED_DEPTH_MAX 100u
 
 struct creator {
 	struct tar_writer archive;
@@ -36,9 +40,11 @@ struct creator {
 	bool incomplete;                       /* a result file could not be read */
 	const struct uploaded_files *uploaded; /* NULL for an upload */
 	bool adds_unchanged;                   /* only those files; otherwise only the rest */
-	const char *filter;       /* a download pattern that names must match, or NULL */
-	bool names_inputs;        /* the current pattern asks for them */
-	struct bytes excluded;    /* download patterns that names must not match */
+	struct bytes link_patterns; /* the download patterns, if the targets of links are copied */
+	const int *linked_fd;  /* if set, the current file is read from it, and not from its path */
+	const char *filter;    /* a download pattern that names must match, or NULL */
+	bool names_inputs;     /* the current pattern asks for them */
+	struct bytes excluded; /* download patterns that names must not match */
 	struct name_set *written; /* if set, it gets the files' names instead of the archive */
 	struct name_set earlier;  /* what has been copied from earlier attempts */
 	struct name_set dropped;  /* their files that this attempt's displace */
@@ -166,7 +172,10 @@ static bool has_false_size(int fd, const struct stat *listed)
 
 static bool add_regular(struct creator *c, const FTSENT *file, const char *name)
 {
-	const int fd = open(file->fts_path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+	const int flags =
+		O_RDONLY | O_NONBLOCK | O_CLOEXEC | (file->fts_level > 0 ? O_NOFOLLOW : 0);
+	const int fd = c->linked_fd ? fcntl(*c->linked_fd, F_DUPFD_CLOEXEC, 0)
+				    : open(file->fts_path, flags);
 
 	if (fd < 0)
 		return read_failed(c, file->fts_path, errno);
@@ -329,6 +338,127 @@ static bool visit(struct creator *c, const FTSENT *file, const char *name)
 	       upload_check_add(c->check, file->fts_path, name, file->fts_statp);
 }
 
+/* --- The targets of links --- */
+
+static bool visit_link(struct creator *c, const FTSENT *link, const char *name,
+		       bool may_be_directory);
+static bool visit_linked(struct creator *c, int fd, char *name, uint32_t depth);
+
+static bool visit_linked_entry(struct creator *c, int directory_fd, const char *base, char *name,
+			       uint32_t depth)
+{
+	struct stat st;
+
+	if (fstatat(directory_fd, base, &st, AT_SYMLINK_NOFOLLOW) != 0)
+		return read_failed(c, name, errno);
+	if (S_ISLNK(st.st_mode))
+		return visit_link(c,
+				  &(FTSENT){.fts_info = FTS_SL, .fts_path = name, .fts_statp = &st},
+				  name, false);
+	if (!S_ISREG(st.st_mode) && !S_ISDIR(st.st_mode))
+		return true;
+	AUTO_FD fd = openat(directory_fd, base,
+			    O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
+
+	return fd < 0 ? read_failed(c, name, errno) : visit_linked(c, fd, name, depth);
+}
+
+static bool visit_linked_directory(struct creator *c, int fd, const char *name, uint32_t depth)
+{
+	struct dirent **entries;
+	char path[PATH_MAX];
+	bool ok = true;
+
+	if (depth == LINKED_DEPTH_MAX)
+		return read_failed(c, name, ENAMETOOLONG);
+	const int count = scandirat(fd, ".", &entries, NULL, alphasort);
+
+	if (count < 0)
+		return read_failed(c, name, errno);
+	for (int i = 0; ok && i < count; i++) {
+		const char *base = entries[i]->d_name;
+
+		if (strcmp(base, ".") == 0 || strcmp(base, "..") == 0)
+			continue;
+		ok = snprintf(path, sizeof(path), "%s/%s", name, base) < PATH_MAX
+			     ? visit_linked_entry(c, fd, base, path, depth + 1)
+			     : read_failed(c, name, ENAMETOOLONG);
+	}
+	for (int i = 0; i < count; i++)
+		free(entries[i]);
+	free(entries);
+	return ok;
+}
+
+/* Visit an open file or directory as if it had the `name`. */
+static bool visit_linked(struct creator *c, int fd, char *name, uint32_t depth)
+{
+	struct stat st;
+
+	if (fstat(fd, &st) != 0)
+		return read_failed(c, name, errno);
+	if (!S_ISREG(st.st_mode) && !S_ISDIR(st.st_mode))
+		return true;
+	const FTSENT file = {.fts_info = S_ISDIR(st.st_mode) ? FTS_D : FTS_F,
+			     .fts_path = name,
+			     .fts_statp = &st};
+
+	c->linked_fd = &fd;
+	const bool ok = visit(c, &file, name);
+
+	c->linked_fd = NULL;
+	return ok && (file.fts_info == FTS_F || visit_linked_directory(c, fd, name, depth));
+}
+
+/* Whether the link still leads to its target after a download. */
+static bool is_target_in_results(const struct creator *c, const struct link_target *target,
+				 bool is_directory)
+{
+	const char *name = target->written_name;
+
+	return name[0] != '\0' && download_patterns_match(c->link_patterns, name) &&
+	       !(c->uploaded && uploaded_files_is_input(c->uploaded, name, is_directory));
+}
+
+/* An uploaded link also exists where the results go, and a directory cannot replace it there. */
+static bool was_uploaded(const struct creator *c, const char *name)
+{
+	return c->uploaded && uploaded_files_find(c->uploaded, name);
+}
+
+/* Directories are copied only for the outermost link, which rules out cycles. */
+static bool visit_link(struct creator *c, const FTSENT *link, const char *name,
+		       bool may_be_directory)
+{
+	struct link_target target;
+	char path[PATH_MAX];
+	struct stat st;
+
+	if (!link_target_find(link->fts_path, &target) || target.contains_link ||
+	    lstat(target.name, &st) != 0)
+		return visit(c, link, name);
+	const bool is_directory = S_ISDIR(st.st_mode);
+	const bool is_copyable =
+		is_directory ? may_be_directory && !was_uploaded(c, name) : S_ISREG(st.st_mode);
+
+	if (!is_copyable || is_target_in_results(c, &target, is_directory))
+		return visit(c, link, name);
+	AUTO_FD fd = link_target_open(&target);
+
+	if (fd < 0)
+		return read_failed(c, link->fts_path, errno);
+	snprintf(path, sizeof(path), "%s", name);
+	return visit_linked(c, fd, path, 0);
+}
+
+static bool may_copy_target(const struct creator *c, const FTSENT *file, const char *name)
+{
+	return file->fts_info == FTS_SL && c->link_patterns.len > 0 &&
+	       (!c->filter || download_pattern_matches(c->filter, name));
+}
+
+/* --- Walking --- */
+
 /* `path` itself is followed if it is a symbolic link; those below it are not. */
 static bool add_tree(struct creator *c, char *path)
 {
@@ -351,6 +481,8 @@ static bool add_tree(struct creator *c, char *path)
 		ignore_rules_drop(&c->ignored, file->fts_level);
 		if (is_ignored(c, file, name))
 			fts_set(walk, file, FTS_SKIP);
+		else if (may_copy_target(c, file, name))
+			ok = visit_link(c, file, name, true);
 		else
 			ok = visit(c, file, name);
 	}
@@ -538,6 +670,8 @@ static bool add_changed_results(struct creator *c, const struct result_sources *
 {
 	c->tolerate_changes = true;
 	c->uploaded = sources->uploaded;
+	if (sources->copies_link_targets)
+		c->link_patterns = sources->patterns;
 	return add_earlier_results(c, sources) && add_results(c, sources->patterns);
 }
 
@@ -573,7 +707,8 @@ bool create_changed_results(struct results_writer *writer, const struct result_s
 void list_results(struct bytes patterns, void (*visitor)(void *context, const struct stat *st),
 		  void *context)
 {
-	struct creator c = {.result_visitor = visitor, .context = context};
+	struct creator c = {
+		.result_visitor = visitor, .link_patterns = patterns, .context = context};
 
 	while (patterns.len > 0)
 		(void)add_matches(&c, bytes_split(patterns, '\n', &patterns));

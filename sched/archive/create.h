@@ -27,6 +27,8 @@ struct result_sources {
 	struct bytes patterns; /* see struct job_files */
 	const struct uploaded_files *uploaded;
 	struct earlier_results earlier;
+	/* A link to something else in the current directory is archived as a copy of that. */
+	bool copies_link_targets;
 };
 
 /* Archive whatever matches the patterns. The unchanged files come last, after `changed_size` bytes.

@@ -247,7 +247,14 @@ static bool write_temporary(const struct target *t, bool sync)
 	return close(fd) == 0 ? ok : ok && failed(t, strerror(errno));
 }
 
-/* Whether the local file is neither the version that the job started from nor its result. */
+static bool differs_from_local(const struct target *t)
+{
+	const struct id digest = digest_path(t->base);
+
+	return id_is_none(digest) || !id_equal(digest, digest_path(t->temporary));
+}
+
+/* Whether the local file is no longer the version that the job started from. */
 static bool is_edited(const struct destination *d, const struct target *t, const struct stat *local)
 {
 	const struct id uploaded = t->entry->uploaded;
@@ -256,15 +263,11 @@ static bool is_edited(const struct destination *d, const struct target *t, const
 
 	if (id_is_none(uploaded) && (d->submitted_us == 0 || changed_us < d->submitted_us))
 		return false;
-	if (path_has_digest(t->base, uploaded))
-		return false;
-	const struct id digest = digest_path(t->base);
-
-	return id_is_none(digest) || !id_equal(digest, digest_path(t->temporary));
+	return !path_has_digest(t->base, uploaded);
 }
 
 /* A second link leaves no moment without the file. Not every file system has links. */
-static bool keep_local(const struct target *t)
+static bool keep_local(const struct target *t, const char *why)
 {
 	const int directory_len = (int)(t->base - t->name);
 	char kept[NAME_MAX + 1];
@@ -282,8 +285,8 @@ static bool keep_local(const struct target *t)
 				      strerror(errno));
 		break;
 	}
-	report("warning: %s changed both here and in the job; the local version is now %.*s%s",
-	       t->name, directory_len, t->name, kept);
+	report("warning: %s %s; the local version is now %.*s%s", t->name, why, directory_len,
+	       t->name, kept);
 	return true;
 }
 
@@ -293,9 +296,12 @@ static bool replace(struct destination *d, const struct target *t)
 	const struct id key = digest_name(t->name, strlen(t->name));
 	const bool is_first = id_map_add(&d->written, key, 0) != ERR_EXISTS;
 	struct stat local;
+	const char *why = d->is_of_failed_job ? "is from a job that did not succeed"
+					      : "changed both here and in the job";
+	const bool has_local = is_first && lstat(t->base, &local) == 0 && !S_ISDIR(local.st_mode);
 
-	if (is_first && lstat(t->base, &local) == 0 && !S_ISDIR(local.st_mode) &&
-	    is_edited(d, t, &local) && !keep_local(t))
+	if (has_local && (d->is_of_failed_job || is_edited(d, t, &local)) &&
+	    differs_from_local(t) && !keep_local(t, why))
 		return false;
 	set_mtime(t->temporary, t->entry->mtime);
 	return rename(t->temporary, t->base) == 0 || failed(t, strerror(errno));

@@ -1,6 +1,6 @@
 /* Writes downloaded entries below a directory. A file is written under a temporary name and
  * renamed, so that it is always a complete version. A local version that changed meanwhile is kept
- * under another name. Errors are printed. */
+ * under another name, and so is one that a failed job's file replaces. Errors are printed. */
 #pragma once
 
 #include <stdbool.h>
@@ -14,6 +14,7 @@
 struct destination {
 	int fd;
 	uint64_t submitted_us; /* on this machine's clock; 0 if it is unknown */
+	bool is_of_failed_job; /* the entries that are being written */
 	struct pending_syncs unsynced;
 	struct id_map written; /* a set of digest_name() */
 	/* New directories, whose times later entries change. */

@@ -3,10 +3,11 @@
 
 #include <errno.h>
 #include <stdio.h>
+#include <string.h>
 #include <unistd.h>
 
 #include "sched/archive/workdir_writer.h"
-#include "sched/proto/files/path_pattern.h"
+#include "sched/proto/results/result_merger.h"
 #include "sched/report/report.h"
 
 #define READ_BYTES (256 << 10)
@@ -19,12 +20,14 @@ struct extractor {
 	struct workdir_writer workdir;
 };
 
-static bool is_requested(const struct extractor *e, const char *name)
+static bool is_requested(const struct extractor *e, const struct tar_entry *entry)
 {
+	const char *name = entry->name;
+
 	/* With such a component, a wildcard could match a file in another directory. */
 	if (strncmp(name, "./", 2) == 0 || strstr(name, "/./") || strstr(name, "//"))
 		return false;
-	return download_patterns_match(e->source.patterns, name);
+	return result_entry_matches(e->source.patterns, entry);
 }
 
 /* Returns NULL if the entry is acceptable. The writers check where its name leads. */
@@ -32,9 +35,9 @@ static const char *refusal(const struct extractor *e, const struct tar_entry *en
 {
 	const bool has_patterns = e->source.patterns.len > 0;
 
-	if (e->download && !is_requested(e, entry->name))
+	if (e->download && !is_requested(e, entry))
 		return "it is not among the paths to download";
-	if (has_patterns && !e->download && !is_requested(e, entry->name))
+	if (has_patterns && !e->download && !is_requested(e, entry))
 		return "it is outside the path that was saved";
 	if (entry->kind == TAR_HARD_LINK && (has_patterns || entry->size > 0))
 		return "it is a hard link";
@@ -43,11 +46,24 @@ static const char *refusal(const struct extractor *e, const struct tar_entry *en
 	return NULL;
 }
 
+/* Returns false for the name of an ordinary entry. */
+static bool take_mark(struct destination *download, const char *name)
+{
+	const bool is_failed = strcmp(name, RESULTS_FAILED_MARK) == 0;
+
+	if (!is_failed && strcmp(name, RESULTS_SUCCEEDED_MARK) != 0)
+		return false;
+	download->is_of_failed_job = is_failed;
+	return true;
+}
+
 static bool extract_entry(struct extractor *e, const struct tar_entry *entry)
 {
 	const struct extract_source *source = &e->source;
 
-	if (source->selects && !source->selects(source->tar.context, entry->name, entry->position))
+	if (source->selects && !source->selects(source->tar.context, entry))
+		return true;
+	if (e->download && take_mark(e->download, entry->name))
 		return true;
 	const char *why = refusal(e, entry);
 

@@ -20,8 +20,8 @@ bool extract_results(int fd, struct destination *destination, struct bytes patte
 
 struct extract_source {
 	struct tar_source tar;
-	/* Optional: whether to unpack the entry whose header is at `position`. It gets `tar.context`. */
-	bool (*selects)(void *context, const char *name, uint64_t position);
+	/* Optional: whether to unpack the entry. It gets `tar.context`. */
+	bool (*selects)(void *context, const struct tar_entry *entry);
 	struct bytes patterns; /* optional: as for extract_results() */
 };
 

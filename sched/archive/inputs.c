@@ -16,11 +16,13 @@
 #include "sched/archive/extract.h"
 #include "sched/proto/files/job_inputs.h"
 #include "sched/proto/files/path_pattern.h"
-#include "sched/proto/results/result_losses.h"
+#include "sched/proto/results/result_merger.h"
 #include "sched/report/report.h"
 
 #define STAGING_DIRECTORY ".witan-inputs"
 #define READ_BYTES        (256u << 10)
+/* Of a file that is compared with another of its name. It counts towards the job's memory. */
+#define HELD_SIZE_MAX (4u << 20)
 
 /* Reads the archives of a bundle in order, and either unpacks or compares them. */
 struct unpacker {
@@ -32,10 +34,12 @@ struct unpacker {
 	struct bytes text;   /* the inputs after the current one */
 	struct job_input input;
 	struct input_entry entry;
-	uint64_t selected_end;  /* entries from here on are left out */
-	struct buffer patterns; /* of the input's path */
-	uint32_t input_count;   /* including the current one */
-	bool has_files;         /* in the current input */
+	uint64_t selected_end; /* entries from here on are left out */
+	bool has_selection_ended;
+	struct result_merger *merger; /* NULL if the current job or element has one archive */
+	struct buffer patterns;       /* of the input's path */
+	uint32_t input_count;         /* including the current one */
+	bool has_files;               /* in the current input */
 
 	/* For unpacking. */
 	int staging_fd;
@@ -82,27 +86,47 @@ static ssize_t read_hashed(struct unpacker *u, size_t len)
 	return n;
 }
 
-static ssize_t read_archive(void *context, const void **data)
+/* Ends the archive early, once. */
+static ssize_t end_selection(struct unpacker *u, const void **data)
 {
-	struct unpacker *u = context;
-	const uint64_t position = u->offset - u->start;
-	const ssize_t len = read_hashed(u, READ_BYTES);
+	static const uint8_t trailer[2 * TAR_BLOCK_SIZE];
+	const ssize_t len = u->has_selection_ended ? 0 : (ssize_t)sizeof(trailer);
 
-	*data = u->data;
-	if (u->losses && len > 0 && position < u->selected_end)
-		result_losses_scan(
-			u->losses,
-			bytes_of(u->data, min_u64((uint64_t)len, u->selected_end - position)));
+	u->has_selection_ended = true;
+	*data = trailer;
 	return len;
 }
 
-static bool selects(void *context, const char *name, uint64_t position)
+static ssize_t read_archive(void *context, const void **data)
+{
+	struct unpacker *u = context;
+	struct bytes entries = {0};
+
+	while (entries.len == 0) {
+		const uint64_t position = u->offset - u->start;
+
+		if (position >= u->selected_end)
+			return end_selection(u, data);
+		const ssize_t len = read_hashed(u, min_u64(READ_BYTES, u->selected_end - position));
+
+		if (len <= 0)
+			return len;
+		entries = bytes_of(u->data, (size_t)len);
+		if (u->losses)
+			result_losses_scan(u->losses, entries);
+		if (u->merger)
+			entries = result_merger_pass(u->merger, entries);
+	}
+	*data = entries.data;
+	return (ssize_t)entries.len;
+}
+
+static bool selects(void *context, const struct tar_entry *entry)
 {
 	struct unpacker *u = context;
 	const struct bytes patterns = buffer_bytes(&u->patterns);
 
-	if (position >= u->selected_end ||
-	    (patterns.len > 0 && !download_patterns_match(patterns, name)))
+	if (patterns.len > 0 && !result_entry_matches(patterns, entry))
 		return false;
 	u->has_files = true;
 	return true;
@@ -114,7 +138,12 @@ static void report_loss(void *context, const struct result_loss *loss)
 	struct unpacker *u = context;
 	const struct source_name source = source_name(u);
 
+	if (u->compared) /* the job was told when they were unpacked */
+		return;
 	if (loss->kind == LOSS_LINK && (access(loss->path, F_OK) == 0 || errno == EACCES))
+		return;
+	if (loss->kind == LOSS_KEPT_APART && loss->path[0] && u->patterns.len > 0 &&
+	    !download_patterns_match(buffer_bytes(&u->patterns), loss->path))
 		return;
 	if (loss->kind != LOSS_UNMATCHED) {
 		report("warning: input job %s: %s", source.s, loss->message);
@@ -163,6 +192,10 @@ static void begin_source(struct unpacker *u, uint64_t archive_end)
 /* After the last archive of a job or element. */
 static bool end_source(struct unpacker *u)
 {
+	if (u->merger)
+		result_merger_finish(u->merger);
+	result_merger_close(u->merger);
+	u->merger = NULL;
 	if (u->losses)
 		result_losses_finish(u->losses);
 	result_losses_close(u->losses);
@@ -202,7 +235,7 @@ static void compare_entry(struct unpacker *u, struct tar_reader *reader,
 	const char *name = entry->name;
 	char path[PATH_MAX + 64];
 
-	if (!selects(u, name, entry->position))
+	if (!selects(u, entry))
 		return;
 	if (u->entry.index == INPUT_NO_INDEX)
 		snprintf(path, sizeof(path), INPUTS_DIRECTORY "/%u/%s", u->entry.input + 1, name);
@@ -227,7 +260,7 @@ static bool compare_entries(struct unpacker *u)
 	return ok;
 }
 
-/* Only a job's first archive contributes the files that it left as they were uploaded. */
+/* Only the archive that is read first contributes the files that it left as they were uploaded. */
 static bool read_next_archive(struct unpacker *u, bool is_first)
 {
 	uint8_t hash[BLOB_HASH_SIZE];
@@ -237,7 +270,14 @@ static bool read_next_archive(struct unpacker *u, bool is_first)
 	crypto_generichash_init(&u->archive_hash, NULL, 0, BLOB_HASH_SIZE);
 	if (read_hashed(u, RESULTS_HEADER_SIZE) != RESULTS_HEADER_SIZE)
 		return report_damaged_bundle(u);
-	u->selected_end = is_first ? UINT64_MAX : get_u64(u->data + RESULTS_CHANGED_OFFSET);
+	const uint64_t changed_size = get_u64(u->data + RESULTS_CHANGED_OFFSET);
+
+	u->selected_end = is_first ? UINT64_MAX : changed_size;
+	u->has_selection_ended = false;
+	if (u->merger)
+		result_merger_begin_archive(
+			u->merger, (struct result_origin){ORIGIN_NONE, u->entry.attempt.step},
+			changed_size);
 	const bool ok = u->compared ? compare_entries(u)
 				    : unpack_entries(u, bytes_of(u->data, RESULTS_HEADER_SIZE));
 
@@ -272,33 +312,79 @@ static bool begin_input(struct unpacker *u)
 	return !problem || report("input %s: %s", path, problem);
 }
 
-static bool read_next(struct unpacker *u)
+/* The archives of one job or element. */
+struct source {
+	struct input_entry entries[STEPS_MAX];
+	uint64_t offsets[STEPS_MAX]; /* of the archives, in the bundle */
+	uint32_t count;
+};
+
+/* Moves the offset past them. Returns false if the bundle is damaged. */
+static bool list_source(struct unpacker *u, struct source *source)
 {
 	uint8_t encoded[INPUT_ENTRY_SIZE];
 	struct input_entry entry;
 
-	if (pread(u->fd, encoded, sizeof(encoded), (off_t)u->offset) != sizeof(encoded) ||
-	    input_entry_decode(encoded, &entry) != OK ||
-	    u->offset + sizeof(encoded) + entry.archive.size > u->bundle.size)
+	for (source->count = 0; u->offset < u->bundle.size; source->count++) {
+		if (pread(u->fd, encoded, sizeof(encoded), (off_t)u->offset) != sizeof(encoded) ||
+		    input_entry_decode(encoded, &entry) != OK ||
+		    u->offset + sizeof(encoded) + entry.archive.size > u->bundle.size)
+			return false;
+		if (source->count > 0 && (entry.input != source->entries[0].input ||
+					  entry.index != source->entries[0].index))
+			return true;
+		if (source->count == STEPS_MAX)
+			return false;
+		crypto_generichash_update(&u->list_hash, encoded, sizeof(encoded));
+		source->entries[source->count] = entry;
+		source->offsets[source->count] = u->offset + sizeof(encoded);
+		u->offset += sizeof(encoded) + entry.archive.size;
+	}
+	return true;
+}
+
+/* The last step or task comes first, and so keeps the names of its files. */
+static bool read_source(struct unpacker *u, const struct source *source)
+{
+	const uint64_t end = u->offset;
+
+	if (source->count > 1)
+		u->merger = result_merger_open(
+			&(struct result_merger_config){.names_max = FILE_NAMES_MAX,
+						       .held_size_max = HELD_SIZE_MAX,
+						       .report = report_loss,
+						       .context = u});
+	for (uint32_t i = source->count; i-- > 0;) {
+		u->entry = source->entries[i];
+		u->offset = source->offsets[i];
+		if (!read_next_archive(u, i == source->count - 1))
+			return false;
+	}
+	u->offset = end;
+	return true;
+}
+
+static bool read_next(struct unpacker *u)
+{
+	struct source source;
+
+	if (!list_source(u, &source))
 		return report_damaged_bundle(u);
-	crypto_generichash_update(&u->list_hash, encoded, sizeof(encoded));
-	u->offset += sizeof(encoded);
-	const bool is_new_input = entry.input == u->input_count;
-	const bool is_first = is_new_input || entry.index != u->entry.index;
+	const struct input_entry *entry = &source.entries[0];
+	const bool is_new_input = entry->input == u->input_count;
 
 	/* An input has either elements or its own files, which may be links. */
 	if (!is_new_input &&
-	    (u->input_count == 0 || entry.input != u->input_count - 1 ||
-	     (entry.index == INPUT_NO_INDEX) != (u->entry.index == INPUT_NO_INDEX)))
+	    (u->input_count == 0 || entry->input != u->input_count - 1 ||
+	     (entry->index == INPUT_NO_INDEX) != (u->entry.index == INPUT_NO_INDEX)))
 		return report_damaged_bundle(u);
-	if (is_first && !end_source(u))
+	if (!end_source(u))
 		return false;
 	if (is_new_input && !check_input(u))
 		return false;
 	if (is_new_input && !begin_input(u))
 		return false;
-	u->entry = entry;
-	return read_next_archive(u, is_first);
+	return read_source(u, &source);
 }
 
 static bool read_all(struct unpacker *u, const char *plan)
@@ -353,6 +439,7 @@ static struct unpacker *unpacker_open(int fd)
 
 static void unpacker_close(struct unpacker *u)
 {
+	result_merger_close(u->merger);
 	result_losses_close(u->losses);
 	buffer_fini(&u->patterns);
 	free(u);

@@ -371,7 +371,8 @@ void attempt_handle_report_ack(struct worker *w, const struct event *event, stru
 			entry->disk_bytes -= entry->checkpoint_bytes;
 			entry->checkpoint_bytes = 0;
 		}
-		if (entry->clean)
+		/* Once a failed attempt is repeated, only its status file shows that it had no output. */
+		if (entry->clean && entry->code == 0 && entry->signal == 0)
 			status_written(w, entry, OK, outbox); /* no status file is needed */
 		else
 			write_status(w, entry, true, outbox);

@@ -1,9 +1,10 @@
-/* The footer of a result archive, and the search for losses in its entries. */
+/* The footer of a result archive, the search for losses in its entries, and their merging. */
 #include <stdlib.h>
 
+#include "core/base/bytes_ops.h"
 #include "core/base/minmax.h"
 #include "core/base/must.h"
-#include "sched/proto/results/result_losses.h"
+#include "sched/proto/results/result_merger.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -18,7 +19,7 @@ static uint64_t scan(struct bytes archive, uint64_t changed_size, size_t step)
 {
 	uint64_t total = 0;
 	struct result_losses *losses = result_losses_open(&(struct result_losses_config){
-		BYTES("out\n**/*.txt\n*\n"), 64, false, 20000, add_to_total, &total});
+		BYTES("out\n**/*.txt\n*\n"), 64, 20000, add_to_total, &total});
 
 	for (int element = 0; element < 2; element++) {
 		result_losses_begin_archive(losses, changed_size);
@@ -30,6 +31,31 @@ static uint64_t scan(struct bytes archive, uint64_t changed_size, size_t step)
 	result_losses_finish(losses);
 	result_losses_close(losses);
 	return total;
+}
+
+/* The checksum of the stream, if the archive is followed by itself with one byte changed. */
+static uint32_t merge(struct bytes archive, uint64_t changed_size, size_t step)
+{
+	uint64_t total = 0;
+	uint32_t crc = 0;
+	AUTO_BUFFER copy = BUFFER_INIT(archive.len);
+	struct result_merger *merger = result_merger_open(&(struct result_merger_config){
+		.names_max = 64, .held_size_max = 1024, .report = add_to_total, .context = &total});
+
+	buffer_must_append(&copy, archive);
+	for (uint32_t element = 0; element < 2; element++) {
+		result_merger_begin_archive(merger, (struct result_origin){element, ORIGIN_NONE},
+					    changed_size);
+		for (size_t at = 0; at < copy.len; at += step)
+			crc = crc32c(crc, result_merger_pass(
+						  merger, bytes_of(copy.data + at,
+								   min_u64(step, copy.len - at))));
+		if (copy.len > 0)
+			copy.data[copy.len / 2] ^= 1;
+	}
+	result_merger_finish(merger);
+	result_merger_close(merger);
+	return crc;
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
@@ -49,5 +75,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	const uint64_t changed_size = get_u64(data + RESULTS_CHANGED_OFFSET);
 
 	must(scan(archive, changed_size, size) == scan(archive, changed_size, 97));
+	must(merge(archive, changed_size, size) == merge(archive, changed_size, 97));
 	return 0;
 }

@@ -30,6 +30,8 @@
 #define REPORTS_MAX        10u /* of missing archives; the rest are counted */
 /* For a request that is not part of the window, such as that for checksums. */
 #define SINGLE_SLOT WINDOW
+/* Of a file that is compared with another of its name. */
+#define HELD_SIZE_MAX (64u << 20)
 
 struct downloader {
 	struct client *c;
@@ -56,6 +58,10 @@ struct downloader {
 	bool is_single;    /* there is one archive, so its size is the total */
 	bool is_array;
 	struct result_losses *losses;
+	struct result_merger *merger; /* NULL if there is one archive */
+	struct result_origin origin;  /* of the current archive */
+	bool is_failed;               /* its job or element has not succeeded */
+	bool is_marked_failed;        /* what the unpacker has been told */
 	bool has_unmatched_pattern;
 	bool may_lack_versions;                      /* of files that several archives have */
 	struct results_release_request confirmation; /* its receipt is 0 if none is possible */
@@ -104,10 +110,11 @@ static bool end_in_series(struct downloader *d, bool is_abandoned)
 /* Only the first archive contributes unchanged files. */
 static bool start_unpacker(struct downloader *d, const struct results_reader *reader)
 {
+	const uint64_t start = d->is_failed ? TAR_BLOCK_SIZE : 0; /* see mark_outcome() */
 	char range[RANGE_TEXT_MAX];
 	const int len = snprintf(range, sizeof(range), "%" PRIu64 "%c%" PRIu64 "%c%" PRIu64,
-				 reader->changed_size, '\0', reader->end - RESULTS_HEADER_SIZE,
-				 '\0', d->submitted_us);
+				 start + reader->changed_size, '\0',
+				 start + reader->end - RESULTS_HEADER_SIZE, '\0', d->submitted_us);
 
 	if (d->series)
 		return begin_in_series(d, reader);
@@ -128,6 +135,19 @@ static bool write_stream(struct downloader *d, struct bytes data)
 		data = bytes_of(data.data + n, data.len - (size_t)n);
 	}
 	return true;
+}
+
+/* An element's own directory is new, and has no files to protect. */
+static bool mark_outcome(struct downloader *d)
+{
+	uint8_t header[TAR_BLOCK_SIZE];
+
+	if (d->series || d->is_failed == d->is_marked_failed)
+		return true;
+	d->is_marked_failed = d->is_failed;
+	tar_header_encode(d->is_failed ? RESULTS_FAILED_MARK : RESULTS_SUCCEEDED_MARK, "", 0,
+			  header);
+	return write_stream(d, bytes_of(header, sizeof(header)));
 }
 
 static size_t slot_of(uint64_t offset)
@@ -212,7 +232,8 @@ static int deliver(struct downloader *d, const struct results_reader *reader, st
 {
 	if (!d->has_archives && !start_unpacker(d, reader))
 		return client_fail(d->c, EXIT_ERROR, "");
-	if (!write_stream(d, entries))
+	if (!mark_outcome(d) ||
+	    !write_stream(d, results_reader_merge(reader, entries, d->origin, d->merger)))
 		return client_fail(d->c, EXIT_ERROR, "");
 	results_reader_scan(reader, entries, d->losses);
 	d->retry = retry_forever(RETRY_PROGRESS);
@@ -400,15 +421,12 @@ static void report_loss(void *context, const struct result_loss *loss)
 		return;
 	if (loss->kind == LOSS_UNMATCHED && d->element && !d->element->has_succeeded)
 		return;
-	snprintf(message, sizeof(message), "%s%s%s",
-		 loss->kind == LOSS_UNMATCHED ? "" : "warning: ", loss->message,
-		 loss->kind == LOSS_REPLACED && d->is_array
-			 ? "; `--results DIRECTORY` gives each element its own directory"
-			 : "");
+	snprintf(message, sizeof(message), "%s%s",
+		 loss->kind == LOSS_UNMATCHED ? "" : "warning: ", loss->message);
 	text_sanitize(message, false);
 	report_message(d, message);
 	d->has_unmatched_pattern = d->has_unmatched_pattern || loss->kind == LOSS_UNMATCHED;
-	if (loss->kind == LOSS_REPLACED || loss->kind == LOSS_UNCHECKED)
+	if (loss->kind == LOSS_UNCHECKED)
 		d->may_lack_versions = true;
 }
 
@@ -458,14 +476,28 @@ static int read_page(struct downloader *d, const struct results_request *request
 		d->losses = result_losses_open(
 			&(struct result_losses_config){.patterns = page->download,
 						       .names_max = FILE_NAMES_MAX,
-						       .is_single = d->is_single,
 						       .report = report_loss,
 						       .context = d});
+	if (!d->merger && !d->is_single)
+		d->merger = result_merger_open(
+			&(struct result_merger_config){.names_max = FILE_NAMES_MAX,
+						       .held_size_max = HELD_SIZE_MAX,
+						       .report = report_loss,
+						       .context = d});
+	results_page_put_last_step_first(page);
 	result_losses_add_not_run(d->losses, page->not_run);
 	count_released(d, page->released);
 	if (page->count > 0)
 		d->is_array = !id_equal(page->sources[0].attempt.job, page->job);
 	return EXIT_OK;
+}
+
+static bool has_failed_source(const struct results_page *page, struct id job)
+{
+	for (uint32_t i = 0; i < page->count; i++)
+		if (!page->sources[i].succeeded && id_equal(page->sources[i].attempt.job, job))
+			return true;
+	return false;
 }
 
 static int copy_page(struct downloader *d, const struct results_page *page)
@@ -475,6 +507,8 @@ static int copy_page(struct downloader *d, const struct results_page *page)
 
 		results_reader_init(&reader, &page->sources[i], d->has_archives);
 		accept_compression(&reader, d->c);
+		d->origin = results_page_origin(page, i);
+		d->is_failed = has_failed_source(page, reader.source.attempt.job);
 		const int code = copy_archive(d, &reader);
 
 		if (results_reader_is_done(&reader))
@@ -494,6 +528,8 @@ static bool finish_unpacking(struct downloader *d)
 	(void)write_stream(d, results_trailer());
 	if (d->series ? !end_in_series(d, false) : !files_child_finish(&d->unpacker))
 		return false;
+	if (d->merger)
+		result_merger_finish(d->merger);
 	result_losses_finish(d->losses);
 	return true;
 }
@@ -571,6 +607,7 @@ static int download(struct downloader *d, const char *job)
 	transfer_meter_end(&d->meter, code == EXIT_OK && !d->element ? "downloaded" : NULL);
 	for (size_t i = 0; i <= SINGLE_SLOT; i++)
 		buffer_fini(&d->reads[i].response);
+	result_merger_close(d->merger);
 	result_losses_close(d->losses);
 	buffer_fini(&d->arguments);
 	buffer_fini(&d->patterns);

@@ -4,9 +4,11 @@ from __future__ import annotations
 import errno
 import hashlib
 import http.client
+import itertools
 import json
 import logging
 import os
+import re
 import shutil
 import subprocess
 import tarfile
@@ -21,6 +23,7 @@ PathName = Union[str, "os.PathLike[str]"]
 PART_SIZE = 1 << 20
 UPLOAD_TIMEOUT_S = 120.0  # the last part waits until two schedulers have synced the content
 REPORT_OWNER = "witan"  # of the entry with the warnings; the entries of jobs have none
+KEPT_APART_MARK = "SCHILY.xattr.user.witan.kept_apart"
 
 
 class HasIgnoreFile(Exception):
@@ -222,6 +225,14 @@ def list_losses(archive: tarfile.TarFile) -> list[dict[str, str]]:
     return list(json.load(content_of(archive, entries[-1]))) if is_report else []
 
 
+def differs_between_elements(archive: tarfile.TarFile, entry: tarfile.TarInfo) -> bool:
+    """A large file is kept apart even if it is the same, so the contents are compared."""
+    pattern = re.compile(re.escape(entry.name) + r"\.element-\d+(\.step-\d+)?(~\d+)?")
+    others = [other for other in archive if KEPT_APART_MARK in other.pax_headers and pattern.fullmatch(other.name)]
+    own = digest(content_of(archive, entry)) if others else b""
+    return any(not other.isfile() or digest(content_of(archive, other)) != own for other in others)
+
+
 def is_unchanged(archive: tarfile.TarFile, entry: tarfile.TarInfo, path: Path) -> bool:
     if path.is_symlink():
         return entry.issym() and os.readlink(path) == entry.linkname
@@ -247,8 +258,22 @@ def write_entry(archive: tarfile.TarFile, entry: tarfile.TarInfo, path: Path) ->
         temporary.unlink(missing_ok=True)
 
 
-def unpack(archive: tarfile.TarFile, directory: Path, overwrite: bool) -> list[Path]:
-    """Check every entry before writing any. Returns the paths of the files and links."""
+def keep_local_versions(archive: tarfile.TarFile, directory: Path) -> list[tuple[Path, Path]]:
+    """Rename each file that a different one would replace. Returns the old and new paths."""
+    renamed = []
+    entries = list_entries(archive)
+    for name, entry in entries.items():
+        path = directory / name
+        if entry.isdir() or not (path.is_symlink() or path.is_file()) or is_unchanged(archive, entry, path):
+            continue
+        names = (name.with_name(f"{name.name}.local-{number}") for number in itertools.count(1))
+        kept = next(directory / free for free in names if free not in entries and not os.path.lexists(directory / free))
+        os.rename(path, kept)
+        renamed.append((path, kept))
+    return renamed
+
+
+def check_entries(archive: tarfile.TarFile, directory: Path, overwrite: bool) -> None:
     entries = list_entries(archive)
     for name, entry in entries.items():
         for parent in list(name.parents)[:-1] + ([name] if entry.isdir() and name.parts else []):
@@ -258,6 +283,12 @@ def unpack(archive: tarfile.TarFile, directory: Path, overwrite: bool) -> list[P
             raise WitanError("the results contain a file without a name")
         if not overwrite and os.path.lexists(directory / name) and not is_unchanged(archive, entry, directory / name):
             raise FileExistsError(f"{directory / name} differs from the result; pass overwrite=True to replace it")
+
+
+def unpack(archive: tarfile.TarFile, directory: Path, overwrite: bool) -> list[Path]:
+    """Check every entry before writing any. Returns the paths of the files and links."""
+    check_entries(archive, directory, overwrite)
+    entries = list_entries(archive)
     for name, entry in entries.items():
         # Checked again, because the file system may ignore case.
         if any((directory / parent).is_symlink() for parent in list(name.parents)[:-1]):

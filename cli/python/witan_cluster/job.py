@@ -19,7 +19,7 @@ from .transport import Transport, with_query
 
 POLL_S = 10.0
 # The kinds of loss that concern only what the job did not save. After any other, the copy may be incomplete.
-HARMLESS_LOSSES = ("unmatched", "incomplete", "not_run", "released", "dangling_link", "overwritten")
+HARMLESS_LOSSES = ("unmatched", "incomplete", "not_run", "released", "dangling_link", "overwritten", "kept_apart")
 EARLIER_MARK = "SCHILY.xattr.user.witan.earlier"
 EARLIER_NAMED_MAX = 5
 
@@ -34,6 +34,14 @@ def raise_if_lost(losses: list[dict[str, str]]) -> None:
     for loss in losses:
         if loss["kind"] == "lost":
             raise ApiError(loss["message"], 404, "not_found")
+
+
+def raise_if_replaced(losses: list[dict[str, str]], name: str | None = None) -> None:
+    # UPGRADE_FROM(0.6.0): its nodes send differing files under one name.
+    for loss in losses:
+        if loss["kind"] == "replaced" and (name is None or Path(loss["path"]) == Path(name)):
+            raise WitanError(f"the results have several versions of {loss['path']!r}, which this scheduler cannot keep "
+                             "apart; upgrade it, or use `witan job fetch`")
 
 
 class Job:
@@ -141,9 +149,15 @@ class Job:
     def fetch(self, to: files.PathName = ".", *, overwrite: bool = False) -> list[Path]:
         """Copy the results of an ended job into a directory, and return their paths. Warns of what they lack.
 
-        After a complete copy, the cluster need not keep them.
+        After a complete copy, the cluster need not keep them. If the job has not succeeded, a file that `overwrite`
+        replaces is kept as NAME.local-1.
         """
         with self._results() as (archive, losses, receipt):
+            raise_if_replaced(losses)
+            if overwrite and not self._poll(0)["succeeded"]:
+                files.check_entries(archive, Path(to), overwrite)
+                for path, kept in files.keep_local_versions(archive, Path(to)):
+                    self._warn({"message": f"it did not succeed, so the local version of {path} is now {kept}"})
             paths = files.unpack(archive, Path(to), overwrite)
             self._log_earlier(files.list_entries(archive).values())
         for loss in losses:
@@ -165,14 +179,23 @@ class Job:
         return entry
 
     def read(self, name: str) -> bytes:
-        """The content of one result file. The cluster keeps the results."""
+        """The content of one result file. The cluster keeps the results.
+
+        It is the last step's or task's, and a warning names the others. Raises WitanError if elements' versions differ.
+        """
         with self._results() as (archive, losses, _):
-            return files.content_of(archive, self._find_file(archive, losses, name)).read()
+            raise_if_replaced(losses, name)
+            entry = self._find_file(archive, losses, name)
+            if files.differs_between_elements(archive, entry):
+                raise WitanError(f"the elements of job {self.id} wrote different versions of {name!r}; fetch() gets "
+                                 f"them all, and client.job('{self.id}.INDEX').read() gets one")
+            return files.content_of(archive, entry).read()
 
     def _take(self, name: str, task_count: int) -> list[bytes]:
         """Each task's version of a file, by rank. Confirms the results if they have no other file."""
         with self._results() as (archive, losses, receipt):
             # Each attempt of a call writes its outcome, and only the last counts.
+            # UPGRADE_FROM(0.6.0): its nodes also report the tasks' outcomes as "replaced".
             losses = [loss for loss in losses
                       if loss["path"] != name or loss["kind"] not in ("overwritten", "replaced")]
             last = self._find_file(archive, losses, name)

@@ -12,13 +12,17 @@
 #define REPORT_NAME    "witan-warnings.json"
 #define REPORT_OWNER   "witan"
 #define RECEIPT_HEADER "Witan-Receipt"
-/* Names that a download compares. Few downloads at a time get the large limit, at about 20 MiB. */
+/* Names that a download compares. Few downloads at a time get the large limit, at about 30 MiB. */
 #define NAMES_LARGE         200000u
 #define NAMES_SMALL         4000u
 #define LARGE_DOWNLOADS_MAX 16u
 #define NAMES_PER_WARNING   200u
 /* The job chooses its names and patterns, and matching them holds up all other requests. */
 #define MATCH_COST_MAX 60000u
+/* Of a file that is compared with another of its name. */
+#define HELD_SIZE_MAX (256u << 10)
+/* The Python package takes each task's file of this name from the archive, in the order of the ranks. */
+#define PYTHON_OUTCOMES ".witan-outcomes"
 
 static uint32_t large_download_count;
 
@@ -30,10 +34,11 @@ struct results_call {
 	bool has_archives;              /* one has been read */
 	struct results_text first_lost; /* why an archive that was saved has been skipped */
 	unsigned first_lost_status;
-	bool must_not_confirm; /* a skipped archive was saved, or may have been */
+	bool must_not_confirm; /* the client may lack something that was saved */
 	bool is_dry_run;
 	uint64_t receipt;             /* of the first page */
 	struct result_losses *losses; /* NULL unless the client wants the warnings */
+	struct result_merger *merger; /* NULL if there is one archive */
 	uint32_t names_max;
 	json_t *warnings;
 	uint32_t warnings_max;
@@ -45,6 +50,7 @@ static void results_call_fini(void *state)
 	struct results_call *r = state;
 
 	results_reader_fini(&r->reader);
+	result_merger_close(r->merger);
 	result_losses_close(r->losses);
 	json_decref(r->warnings);
 	large_download_count -= r->names_max == NAMES_LARGE;
@@ -66,7 +72,7 @@ static void add_warning(void *context, const struct result_loss *loss)
 	if (loss->kind == LOSS_EARLIER)
 		return;
 	/* These few take no room, because an omitted warning keeps a client from confirming. */
-	if (loss->kind == LOSS_OVERWRITTEN)
+	if (loss->kind == LOSS_OVERWRITTEN || loss->kind == LOSS_KEPT_APART)
 		r->warnings_max++;
 	/* Clients fail for a lost archive, so the first is never left out. */
 	if (json_array_size(r->warnings) < r->warnings_max ||
@@ -76,19 +82,53 @@ static void add_warning(void *context, const struct result_loss *loss)
 		r->omitted_count++;
 }
 
-static void begin_warnings(struct results_call *r)
+static void choose_names_max(struct results_call *r)
 {
+	if (r->names_max > 0)
+		return;
 	r->names_max = large_download_count < LARGE_DOWNLOADS_MAX ? NAMES_LARGE : NAMES_SMALL;
 	large_download_count += r->names_max == NAMES_LARGE;
+}
+
+static void on_merge_loss(void *context, const struct result_loss *loss)
+{
+	struct results_call *r = context;
+
+	r->must_not_confirm = r->must_not_confirm || loss->kind == LOSS_UNCHECKED;
+	if (r->losses)
+		add_warning(r, loss);
+}
+
+static void begin_merging(struct results_call *r)
+{
+	choose_names_max(r);
+	r->merger =
+		result_merger_open(&(struct result_merger_config){.names_max = r->names_max,
+								  .held_size_max = HELD_SIZE_MAX,
+								  .repeated_name = PYTHON_OUTCOMES,
+								  .report = on_merge_loss,
+								  .context = r});
+}
+
+static bool has_python_outcomes(const struct results_page *page)
+{
+	for (struct bytes rest = page->download; rest.len > 0;)
+		if (bytes_equal(bytes_split(rest, '\n', &rest), BYTES(PYTHON_OUTCOMES)))
+			return true;
+	return false;
+}
+
+static void begin_warnings(struct results_call *r)
+{
+	choose_names_max(r);
 	r->warnings = json_array();
 	r->warnings_max = r->names_max / NAMES_PER_WARNING;
-	r->losses = result_losses_open(&(struct result_losses_config){
-		.patterns = r->page.download,
-		.names_max = r->names_max,
-		.is_single = results_page_is_single(&r->page, r->request.cursor),
-		.match_cost_max = MATCH_COST_MAX,
-		.report = add_warning,
-		.context = r});
+	r->losses =
+		result_losses_open(&(struct result_losses_config){.patterns = r->page.download,
+								  .names_max = r->names_max,
+								  .match_cost_max = MATCH_COST_MAX,
+								  .report = add_warning,
+								  .context = r});
 }
 
 static void write_report(struct exchange *x, struct results_call *r)
@@ -96,6 +136,8 @@ static void write_report(struct exchange *x, struct results_call *r)
 	uint8_t header[TAR_BLOCK_SIZE];
 	char message[64];
 
+	if (r->merger)
+		result_merger_finish(r->merger);
 	result_losses_finish(r->losses);
 	if (json_array_size(r->warnings) == 0)
 		return;
@@ -261,7 +303,10 @@ static void on_chunk(struct api_call *call, struct bytes body)
 	r->has_archives = r->has_archives || has_entries;
 	if (has_entries && r->losses)
 		results_reader_scan(&r->reader, entries, r->losses);
-	if (!has_entries || r->is_dry_run)
+	if (has_entries)
+		entries = results_reader_merge(&r->reader, entries,
+					       results_page_origin(&r->page, r->source), r->merger);
+	if (entries.len == 0 || r->is_dry_run)
 		continue_stream(call->x);
 	else if (begin_stream(call))
 		exchange_stream_write(call->x, entries, continue_stream);
@@ -275,6 +320,10 @@ static void begin_page(struct api_call *call)
 		r->receipt = r->page.receipt;
 	if (!r->losses && value_bool(call->input, "warnings"))
 		begin_warnings(r);
+	if (!r->merger && !results_page_is_single(&r->page, r->request.cursor))
+		begin_merging(r);
+	if (!has_python_outcomes(&r->page))
+		results_page_put_last_step_first(&r->page);
 	if (r->page.released > 0 && !may_omit_released(r)) {
 		api_fail(call, 409, NULL,
 			 "some elements were fetched earlier, or deleted; add warnings=true to get "
@@ -422,8 +471,9 @@ static API_SCHEMA(
 const struct api_operation api_job_files = {
 	.id = "getJobFiles",
 	.summary = "Download the result files of an ended job or array",
-	.description = "One tar archive, in which a later entry replaces an earlier one of the "
-		       "same name. Its names come from the job, and may be unsafe. If a worker "
+	.description = "One tar archive. If elements, steps or tasks wrote different files of one "
+		       "name, all but one get a suffix such as `.element-2` or `.step-1`. "
+		       "Its names come from the job, and may be unsafe. If a worker "
 		       "fails, or the stored files are damaged, the transfer breaks off.",
 	.handler = get_files,
 	.rpc = RPC_JOB_RESULTS,

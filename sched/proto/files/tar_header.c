@@ -13,6 +13,7 @@
 #define UPLOADED_KEY      "SCHILY.xattr." UPLOADED_ATTRIBUTE
 #define OVERWROTE_KEY     "SCHILY.xattr." OVERWROTE_ATTRIBUTE
 #define EARLIER_KEY       "SCHILY.xattr." EARLIER_ATTRIBUTE
+#define KEPT_APART_KEY    "SCHILY.xattr." KEPT_APART_ATTRIBUTE
 #define OCTAL_FIELD_MAX   UINT64_C(077777777777) /* of a size or time */
 #define FILE_SIZE_MAX     (INT64_MAX - TAR_BLOCK_SIZE)
 #define NANOSECOND_DIGITS 9u
@@ -144,6 +145,8 @@ static bool take_attribute(struct tar_decoder *d, struct bytes key, struct bytes
 		entry->overwrote = true;
 	if (bytes_equal(key, BYTES(EARLIER_KEY)))
 		entry->is_earlier = true;
+	if (bytes_equal(key, BYTES(KEPT_APART_KEY)))
+		entry->is_kept_apart = true;
 	/* The sparse files of Solaris and star. */
 	return !bytes_equal(key, BYTES("SUN.holesdata")) &&
 	       !bytes_equal(key, BYTES("SCHILY.realsize"));
@@ -186,7 +189,7 @@ static void begin_entry(struct tar_decoder *d, uint64_t position)
 {
 	d->entry.name[0] = d->entry.target[0] = '\0';
 	d->entry.is_sparse = d->entry.was_uploaded = d->entry.overwrote = false;
-	d->entry.is_earlier = false;
+	d->entry.is_earlier = d->entry.is_kept_apart = false;
 	d->entry.uploaded = id_none;
 	d->entry.position = position;
 	d->has_size = d->has_real_size = d->has_mtime = false;
@@ -367,6 +370,8 @@ static void append_attributes(struct buffer *out, const struct tar_entry *entry,
 		append_record(out, OVERWROTE_KEY, "1");
 	if (entry->is_earlier)
 		append_record(out, EARLIER_KEY, "1");
+	if (entry->is_kept_apart)
+		append_record(out, KEPT_APART_KEY, "1");
 }
 
 void tar_entry_encode(const struct tar_entry *entry, struct buffer *out)

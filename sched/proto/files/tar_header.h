@@ -20,6 +20,8 @@
 #define OVERWROTE_ATTRIBUTE "user.witan.overwrote"
 /* This one marks a file that an earlier attempt has written. */
 #define EARLIER_ATTRIBUTE "user.witan.earlier"
+/* In a download, this one marks an entry whose name has got a suffix (result_merger.h). */
+#define KEPT_APART_ATTRIBUTE "user.witan.kept_apart"
 
 /* witan writes only the first three. */
 enum tar_kind { TAR_FILE, TAR_DIRECTORY, TAR_LINK, TAR_HARD_LINK, TAR_SPECIAL };
@@ -36,6 +38,7 @@ struct tar_entry {
 	bool is_sparse;
 	bool overwrote;     /* it has OVERWROTE_ATTRIBUTE */
 	bool is_earlier;    /* it has EARLIER_ATTRIBUTE */
+	bool is_kept_apart; /* it has KEPT_APART_ATTRIBUTE */
 	bool was_uploaded;  /* it has UPLOADED_ATTRIBUTE */
 	struct id uploaded; /* its value, or id_none */
 	uint64_t position;  /* of its first header, in the archive */

@@ -1,4 +1,4 @@
-/* Matches the entries of result archives against the patterns, and against each other. */
+/* Matches the entries of result archives against the patterns, and links against the entries. */
 #include "sched/proto/results/result_losses.h"
 
 #include <inttypes.h>
@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "core/base/bytes_ops.h"
 #include "core/base/grow.h"
 #include "core/base/must.h"
 #include "sched/proto/files/path_pattern.h"
@@ -27,12 +28,6 @@ struct pattern {
 	bool matched_upload; /* later elements leave out the files that they did not change */
 };
 
-struct version {
-	struct id digest;
-	bool is_result; /* a file or link that the job wrote */
-	bool was_replaced;
-};
-
 struct result_losses {
 	struct tar_scanner scanner;
 	struct result_losses_config config;
@@ -45,10 +40,8 @@ struct result_losses {
 	uint64_t wildcard_len; /* of all patterns that have one */
 	struct pattern *patterns;
 	uint32_t pattern_count, pattern_capacity;
-	struct id_map by_name; /* to an index in `versions` */
-	struct version *versions;
-	uint32_t version_count, version_capacity;
-	struct buffer links; /* for each: the key of its target, and its NUL-terminated name */
+	struct id_map by_name; /* a set of the names and links that have been seen */
+	struct buffer links;   /* for each: the key of its target, and its NUL-terminated name */
 };
 
 const char *loss_kind_name(enum loss_kind kind)
@@ -56,7 +49,7 @@ const char *loss_kind_name(enum loss_kind kind)
 	static const char *const names[LOSS_KIND_COUNT] = {
 		[LOSS_MISSING] = "missing",     [LOSS_LOST] = "lost",
 		[LOSS_UNMATCHED] = "unmatched", [LOSS_INCOMPLETE] = "incomplete",
-		[LOSS_NOT_RUN] = "not_run",     [LOSS_REPLACED] = "replaced",
+		[LOSS_NOT_RUN] = "not_run",     [LOSS_KEPT_APART] = "kept_apart",
 		[LOSS_LINK] = "dangling_link",  [LOSS_UNCHECKED] = "unchecked",
 		[LOSS_RELEASED] = "released",   [LOSS_OVERWRITTEN] = "overwritten",
 		[LOSS_EARLIER] = "earlier",
@@ -119,7 +112,6 @@ void result_losses_close(struct result_losses *l)
 	for (uint32_t i = 0; i < l->pattern_count; i++)
 		free(l->patterns[i].text);
 	free(l->patterns);
-	free(l->versions);
 	tar_scanner_fini(&l->scanner);
 	id_map_fini(&l->by_name);
 	buffer_fini(&l->links);
@@ -129,7 +121,7 @@ void result_losses_close(struct result_losses *l)
 void result_losses_begin_archive(struct result_losses *l, uint64_t changed_size)
 {
 	tar_scanner_fini(&l->scanner);
-	tar_scanner_init(&l->scanner, !l->config.is_single);
+	tar_scanner_init(&l->scanner, false);
 	l->changed_size = changed_size;
 }
 
@@ -154,7 +146,7 @@ static bool match_patterns(struct result_losses *l, const char *name, bool is_fr
 	return any;
 }
 
-static struct id key_of(const char *name, size_t len)
+struct id result_name_key(const char *name, size_t len)
 {
 	struct id key;
 
@@ -162,21 +154,15 @@ static struct id key_of(const char *name, size_t len)
 	return key;
 }
 
-/* NULL if there is no room. The result is valid until the next call. */
-static struct version *find_or_add(struct result_losses *l, const char *name, size_t len)
+/* Returns false if it is known already, or there is no room. */
+static bool add_key(struct result_losses *l, struct id key)
 {
-	const struct id key = key_of(name, len);
-	const uint32_t index = id_map_find(&l->by_name, key);
-
-	if (index != ID_MAP_NONE)
-		return &l->versions[index];
-	if (id_map_add(&l->by_name, key, l->version_count) != OK) {
-		report_unchecked(l, "the results have too many files to compare");
-		return NULL;
-	}
-	GROW(l->versions, l->version_capacity, l->version_count + 1, 16);
-	l->versions[l->version_count] = (struct version){0};
-	return &l->versions[l->version_count++];
+	if (id_map_find(&l->by_name, key) != ID_MAP_NONE)
+		return false;
+	if (id_map_add(&l->by_name, key, 0) == OK)
+		return true;
+	report_unchecked(l, "the results have too many files to compare");
+	return false;
 }
 
 /* An archive need not list the directories above its files, but a link may lead to one. */
@@ -184,30 +170,28 @@ static void add_parents(struct result_losses *l, const char *name)
 {
 	for (size_t len = strlen(name); len > 0;) {
 		const char *slash = memrchr(name, '/', len);
-		const uint32_t known_count = l->version_count;
 
 		len = slash ? (size_t)(slash - name) : 0;
-		if (!find_or_add(l, name, len) || l->version_count == known_count)
+		if (!add_key(l, result_name_key(name, len)))
 			return;
 	}
 }
 
-/* The key of the name that the link leads to, or id_none if that is outside the results. */
-static struct id target_key(const struct tar_entry *link)
+bool result_link_resolve(const char *link, const char *text, char out[PATH_MAX])
 {
-	const char *slash = strrchr(link->name, '/');
-	size_t len = slash ? (size_t)(slash - link->name) : 0;
+	const char *slash = strrchr(link, '/');
+	size_t len = slash ? (size_t)(slash - link) : 0;
 	char path[2 * PATH_MAX + 1];
 
-	if (link->target[0] == '/')
-		return id_none;
-	memcpy(path, link->name, len);
-	for (struct bytes rest = bytes_str(link->target); rest.len > 0;) {
+	if (text[0] == '/')
+		return false;
+	memcpy(path, link, len);
+	for (struct bytes rest = bytes_str(text); rest.len > 0;) {
 		const struct bytes part = bytes_split(rest, '/', &rest);
 
 		if (bytes_equal(part, BYTES(".."))) {
 			if (len == 0)
-				return id_none;
+				return false;
 			slash = memrchr(path, '/', len);
 			len = slash ? (size_t)(slash - path) : 0;
 		} else if (part.len > 0 && !bytes_equal(part, BYTES("."))) {
@@ -217,15 +201,23 @@ static struct id target_key(const struct tar_entry *link)
 			len += part.len;
 		}
 	}
-	return key_of(path, len);
+	return bytes_to_string(bytes_of(path, len), out, PATH_MAX);
 }
 
 static void add_link(struct result_losses *l, const struct tar_entry *link)
 {
-	const struct id target = target_key(link);
+	char path[2 * PATH_MAX];
+	const struct id target = result_link_resolve(link->name, link->target, path)
+					 ? result_name_key(path, strlen(path))
+					 : id_none;
 	const size_t name_size = strlen(link->name) + 1;
 
 	if (id_map_find(&l->by_name, target) != ID_MAP_NONE)
+		return;
+	/* Every element may have the same link. */
+	const int len = snprintf(path, sizeof(path), "%s%c%s", link->name, '\0', link->target);
+
+	if (!add_key(l, result_name_key(path, (size_t)len)))
 		return;
 	uint8_t *record = buffer_reserve(&l->links, sizeof(target) + name_size);
 
@@ -270,16 +262,7 @@ static void take_entry(struct result_losses *l, const struct tar_entry *entry)
 	if (entry->is_earlier)
 		add_earlier(l, entry->name);
 	add_parents(l, entry->name);
-	struct version *version = find_or_add(l, entry->name, strlen(entry->name));
-
-	if (!version || entry->kind == TAR_DIRECTORY)
-		return;
-	if (version->is_result && id_equal(entry->digest, version->digest))
-		return;
-	if (version->is_result && !version->was_replaced)
-		report(l, LOSS_REPLACED, entry->name,
-		       "%s is replaced by that of a later element or step", entry->name);
-	*version = (struct version){entry->digest, !is_unchanged, version->is_result};
+	(void)add_key(l, result_name_key(entry->name, strlen(entry->name)));
 	if (entry->kind == TAR_LINK)
 		add_link(l, entry);
 }

@@ -13,7 +13,7 @@ enum loss_kind {
 	LOSS_INCOMPLETE, /* one element has none */
 	LOSS_NOT_RUN,    /* some elements never started */
 	LOSS_RELEASED,   /* the owner has deleted some, or confirmed them and they are gone */
-	LOSS_REPLACED,   /* a later archive has other content for `path` */
+	LOSS_KEPT_APART, /* another version of `path` has got a suffix; from result_merger.h */
 	LOSS_OVERWRITTEN, /* `path` has displaced an earlier attempt's file; reported only a few times */
 	LOSS_EARLIER,   /* only an earlier attempt has written `path`; reported only a few times */
 	LOSS_LINK,      /* the link's target is not in the results; it may exist where they go */
@@ -30,11 +30,16 @@ struct result_loss {
 /* The name in the API. */
 const char *loss_kind_name(enum loss_kind kind);
 
+/* Stands for a name in a table. */
+struct id result_name_key(const char *name, size_t len);
+/* The name that a link's `text` gives, without looking at any file. Returns false if that is outside
+ * the results. */
+bool result_link_resolve(const char *link, const char *text, char out[PATH_MAX]);
+
 struct result_losses_config {
 	/* As in struct job_files. Entries that match none are ignored. Empty if they are unknown. */
 	struct bytes patterns;
-	uint32_t names_max; /* at about 80 bytes of memory each */
-	bool is_single;     /* there is one archive, so nothing is replaced */
+	uint32_t names_max; /* at about 50 bytes of memory each */
 	/* Bounds the time for each entry, in characters compared; 0 for no bound. */
 	uint64_t match_cost_max;
 	void (*report)(void *context, const struct result_loss *loss);
