@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "core/base/bytes_ops.h"
 #include "core/base/grow.h"
@@ -13,9 +14,11 @@
 /* Every element may write the same name, so the rest are only counted. */
 #define KEPT_APART_NAMED_MAX 5u
 #define HEADERS_MAX          (TAR_ATTRIBUTES_MAX + 2 * TAR_BLOCK_SIZE)
-#define ELEMENT_SUFFIX       ".element-"
-#define STEP_SUFFIX          ".step-"
-#define REPEAT_SUFFIX        "~"
+/* For each name that may be remembered: room for the headers of links that wait. */
+#define LINK_BYTES_PER_NAME 32u
+#define ELEMENT_SUFFIX      ".element-"
+#define STEP_SUFFIX         ".step-"
+#define REPEAT_SUFFIX       "~"
 
 enum name_use {
 	USE_UNCHANGED, /* a file as it was uploaded */
@@ -43,6 +46,8 @@ struct result_merger {
 	uint64_t kept_apart_count;
 	bool is_unchecked; /* that has been reported */
 	struct buffer out;
+	/* The headers of the current archive's links. They wait until their targets have names. */
+	struct buffer links;
 
 	/* The current entry. */
 	struct buffer headers, content;
@@ -59,7 +64,8 @@ struct result_merger *result_merger_open(const struct result_merger_config *conf
 	id_map_init(&m->by_name, config->names_max);
 	buffer_init(&m->headers, HEADERS_MAX);
 	buffer_init(&m->content, config->held_size_max + TAR_BLOCK_SIZE);
-	/* One call adds a held file, and its input with longer headers. */
+	buffer_init(&m->links, (size_t)config->names_max * LINK_BYTES_PER_NAME);
+	/* One call adds a held file, the links, and its input with longer headers. */
 	buffer_init(&m->out, SIZE_MAX / 2);
 	return m;
 }
@@ -73,6 +79,7 @@ void result_merger_close(struct result_merger *m)
 	free(m->names);
 	buffer_fini(&m->headers);
 	buffer_fini(&m->content);
+	buffer_fini(&m->links);
 	buffer_fini(&m->out);
 	free(m);
 }
@@ -84,6 +91,7 @@ void result_merger_begin_archive(struct result_merger *m, struct result_origin o
 	tar_scanner_init(&m->scanner, true);
 	buffer_clear(&m->headers);
 	buffer_clear(&m->content);
+	buffer_clear(&m->links);
 	m->origin = origin;
 	m->changed_size = changed_size;
 	m->archive++;
@@ -203,8 +211,10 @@ static struct suffix_part suffix_part(const char *label, bool is_present, uint32
 	return part;
 }
 
-/* Inserts the suffix after `len` bytes of the name. Returns false if the name becomes too long. */
-static bool choose_name(struct result_merger *m, const char *name, size_t len, char out[PATH_MAX])
+/* The first `len` bytes of `name`, with the current archive's suffix. Returns false if that is too
+ * long. */
+static bool add_suffix(const struct result_merger *m, const char *name, size_t len,
+		       char out[PATH_MAX])
 {
 	const struct result_origin origin = m->origin;
 
@@ -217,18 +227,42 @@ static bool choose_name(struct result_merger *m, const char *name, size_t len, c
 			suffix_part(STEP_SUFFIX, origin.step != ORIGIN_NONE, origin.step + 1).s,
 			suffix_part(REPEAT_SUFFIX, repeat > 0, repeat).s);
 
-		if (new_len + strlen(name + len) >= PATH_MAX)
+		if (new_len >= PATH_MAX)
 			return false;
 		const uint32_t index = find_name(m, out, new_len);
 
-		if (index == ID_MAP_NONE)
-			(void)take_name(m, out, new_len, USE_KEPT_APART);
-		else if (m->names[index].use != USE_KEPT_APART ||
-			 m->names[index].archive != m->archive)
-			continue;
-		strcpy(out + new_len, name + len);
-		return true;
+		if (index == ID_MAP_NONE || (m->names[index].use == USE_KEPT_APART &&
+					     m->names[index].archive == m->archive))
+			return true;
 	}
+}
+
+/* Inserts the suffix after `len` bytes of the name. Returns false if the name becomes too long. */
+static bool choose_name(struct result_merger *m, const char *name, size_t len, char out[PATH_MAX])
+{
+	if (!add_suffix(m, name, len, out) || strlen(out) + strlen(name + len) >= PATH_MAX)
+		return false;
+	(void)take_name(m, out, strlen(out), USE_KEPT_APART);
+	strcat(out, name + len);
+	return true;
+}
+
+/* If the link's target is kept apart, give its text the same suffix. Returns whether it did. */
+static bool redirect_link(const struct result_merger *m, struct tar_entry *link)
+{
+	char name[PATH_MAX], new_name[PATH_MAX];
+
+	if (!result_link_resolve(link->name, link->target, name) ||
+	    strcmp(basename(name), basename(link->target)) != 0 ||
+	    !add_suffix(m, name, strlen(name), new_name) ||
+	    find_name(m, new_name, strlen(new_name)) == ID_MAP_NONE)
+		return false;
+	const char *suffix = new_name + strlen(name);
+
+	if (strlen(link->target) + strlen(suffix) >= PATH_MAX)
+		return false;
+	strcat(link->target, suffix);
+	return true;
 }
 
 static void report_kept_apart(struct result_merger *m, const char *name, const char *new_name)
@@ -304,6 +338,38 @@ static void end_entry(struct result_merger *m, const struct tar_entry *entry)
 	buffer_clear(&m->content);
 }
 
+/* Returns false if the entry must pass now. */
+static bool hold_link(struct result_merger *m, const struct tar_entry *entry)
+{
+	if (entry->kind != TAR_LINK || m->archive == 1 || entry->position >= m->changed_size)
+		return false;
+	if (buffer_append(&m->links, buffer_bytes(&m->headers)) != OK) {
+		report_unchecked(m, "the results have too many links to follow");
+		return false;
+	}
+	buffer_clear(&m->headers);
+	return true;
+}
+
+static void pass_held_links(struct result_merger *m)
+{
+	struct bytes rest = buffer_bytes(&m->links);
+	struct tar_scanner scanner;
+
+	tar_scanner_init(&scanner, true);
+	for (const struct tar_entry *held; (held = tar_scanner_next(&scanner, &rest));) {
+		struct tar_entry link = *held;
+
+		if (redirect_link(m, &link))
+			link.digest = result_name_key(link.target, strlen(link.target));
+		tar_entry_encode(&link, &m->headers);
+		begin_entry(m, &link);
+		end_entry(m, &link);
+	}
+	tar_scanner_fini(&scanner);
+	buffer_clear(&m->links);
+}
+
 /* Up to the end of the current header block, or of the content. */
 static void pass_piece(struct result_merger *m, struct bytes *data)
 {
@@ -321,6 +387,8 @@ static void pass_piece(struct result_merger *m, struct bytes *data)
 		buffer_must_append(&m->headers, piece);
 	const struct tar_entry *ended = tar_scanner_next(s, &piece);
 
+	if (ended && hold_link(m, ended))
+		return;
 	if (!is_content && (ended || s->phase == TAR_CONTENT))
 		begin_entry(m, &s->decoder.entry);
 	if (ended)
@@ -330,11 +398,17 @@ static void pass_piece(struct result_merger *m, struct bytes *data)
 struct bytes result_merger_pass(struct result_merger *m, struct bytes data)
 {
 	buffer_clear(&m->out);
-	while (data.len > 0 && m->scanner.phase < TAR_ENDED)
+	while (data.len > 0 && m->scanner.phase < TAR_ENDED) {
 		pass_piece(m, &data);
+		if (m->links.len > 0 && m->scanner.position >= m->changed_size &&
+		    m->scanner.phase == TAR_HEADER && m->headers.len == 0)
+			pass_held_links(m);
+	}
 	if (m->scanner.phase == TAR_INVALID)
 		report_unchecked(m, "an archive is not in the format that witan writes");
 	if (m->scanner.phase >= TAR_ENDED) {
+		buffer_must_append(&m->out, buffer_bytes(&m->links));
+		buffer_clear(&m->links);
 		buffer_must_append(&m->out, buffer_bytes(&m->headers));
 		buffer_must_append(&m->out, data);
 		buffer_clear(&m->headers);

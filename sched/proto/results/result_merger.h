@@ -1,6 +1,7 @@
 /* Joins the archives of a job's elements, steps and tasks into one stream in which no file replaces
  * another. The first archive that has written a name keeps it. A later archive's file is left out if it
  * is the same, and otherwise gets a suffix that names its origin, as in `r.element-2` or `r.step-1`.
+ * That archive's links to the file follow it.
  *
  * The first archive passes unchanged, and so does one in a format that witan no longer writes. */
 #pragma once
