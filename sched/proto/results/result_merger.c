@@ -247,13 +247,20 @@ static bool choose_name(struct result_merger *m, const char *name, size_t len, c
 	return true;
 }
 
+static const char *last_component(const char *name)
+{
+	const char *slash = strrchr(name, '/');
+
+	return slash ? slash + 1 : name;
+}
+
 /* If the link's target is kept apart, give its text the same suffix. Returns whether it did. */
 static bool redirect_link(const struct result_merger *m, struct tar_entry *link)
 {
 	char name[PATH_MAX], new_name[PATH_MAX];
 
 	if (!result_link_resolve(link->name, link->target, name) ||
-	    strcmp(basename(name), basename(link->target)) != 0 ||
+	    strcmp(last_component(name), last_component(link->target)) != 0 ||
 	    !add_suffix(m, name, strlen(name), new_name) ||
 	    find_name(m, new_name, strlen(new_name)) == ID_MAP_NONE)
 		return false;
