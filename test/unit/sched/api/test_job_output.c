@@ -124,7 +124,9 @@ static void refresh_status(struct world *w)
 		const struct step_result result = {.state = run->fails ? STEP_FAILED
 								       : STEP_SUCCEEDED,
 						   .worker = worker_id(run->worker),
-						   .attempt = run->attempt};
+						   .attempt = run->attempt,
+						   .out_size = run->size[STREAM_OUT],
+						   .err_size = run->size[STREAM_ERR]};
 
 		if (w->step_count > 1)
 			status->step_results = step_results_set(status->step_results, run->step,
