@@ -210,8 +210,6 @@ static enum err take_block(struct results_reader *reader, const struct output_ch
 		take_checksums(reader, bytes_of(data.data + offset, data.len - offset));
 		return check_block(reader, block, entries);
 	}
-	if (is_first)
-		reader->lacks_footer = !chunk->serves_footer;
 	if (is_intact(reader, block))
 		return accept_block(reader, block, entries);
 	/* Its checksum is not here, or is the one that is damaged. */
