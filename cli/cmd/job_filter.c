@@ -82,7 +82,8 @@ const struct command_option job_list_options[] = {
 	 .max_len = NAME_MAX_LEN},
 	{.name = "--search",
 	 .value = "TEXT",
-	 .help = "Select jobs whose name or id contains this text, or whose number it is",
+	 .help = "Select jobs by a part of the name, the number, or the first 8 or more characters "
+		 "of the id",
 	 .max_len = NAME_MAX_LEN},
 	{.name = "--worker",
 	 .value = "NODE",

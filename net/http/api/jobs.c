@@ -53,7 +53,9 @@ API_SCHEMA(job_filter_schema, NULL, &page_history_schema,
 	   FIELD("state", STRING, "Only in these states", .list = true, .choices = states),
 	   FIELD("name", STRING, "Only with this name", .max = NAME_MAX_LEN),
 	   FIELD("kind", STRING, "Only of this kind", .max = JOB_KIND_MAX),
-	   FIELD("search", STRING, "Only with this text in the name or id, or with this number",
+	   FIELD("search", STRING,
+		 "Only with this text in the name, with this number, or with an id that starts "
+		 "with these 8 or more characters",
 		 .max = NAME_MAX_LEN),
 	   FIELD("worker", STRING, "Only on this worker", .max = NAME_MAX_LEN),
 	   FIELD("array", STRING, "List the elements of this array instead", .max = ID_TEXT_LEN));

@@ -2,6 +2,7 @@
 #include "sched/director/rpc/job_listing.h"
 
 #include <string.h>
+#include <strings.h>
 
 #include "core/base/text.h"
 #include "sched/director/control/arrays/elements.h"
@@ -107,6 +108,14 @@ static bool matches_worker(const struct scan *scan, const struct job_entry *entr
 	return is_wanted_worker(scan, job->worker);
 }
 
+/* A few hex digits, such as `db`, occur in many ids by chance, even at the start. */
+static bool is_id_prefix(const char *search, struct id id)
+{
+	const size_t len = strlen(search);
+
+	return len >= SHORT_ID_LEN && strncasecmp(id_text(id).s, search, len) == 0;
+}
+
 static bool matches_search(const struct director *d, const struct job *job, const char *search)
 {
 	AUTO_BUFFER name = BUFFER_INIT(FRAME_MAX);
@@ -118,8 +127,7 @@ static bool matches_search(const struct director *d, const struct job *job, cons
 		return true;
 	job_rows_name(&name, job);
 	cell_bytes(&name, BYTES("\0"));
-	return strcasestr((const char *)name.data, search) ||
-	       strcasestr(id_text(job->id).s, search);
+	return strcasestr((const char *)name.data, search) || is_id_prefix(search, job->id);
 }
 
 static bool matches_results(struct scan *scan, const struct job_entry *entry)
