@@ -1,6 +1,7 @@
 /* `witan job`: inspect and control individual jobs. */
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "cli/client/arguments.h"
 #include "cli/client/pages.h"
@@ -153,13 +154,14 @@ static const struct command_option selection_options[] = {
 	{0},
 };
 
-#define SELECTS_JOBS                                                                               \
+/* `more_options` is a further table, or NULL. */
+#define SELECTS_JOBS(more_options)                                                                 \
 	.arguments = {{.name = "ID",                                                               \
 		       .help = JOB_ID_HELP ". Without ids, the options select the jobs",           \
 		       .kind = VALUE_JOB,                                                          \
 		       .max_count = UNLIMITED,                                                     \
 		       .optional = true}},                                                         \
-	.options = {selection_options, JOB_FILTER_OPTIONS, history_filter_options}
+	.options = {selection_options, JOB_FILTER_OPTIONS, history_filter_options, more_options}
 
 /* With `one_of_several`, an error is prefixed with the job that it concerns. */
 static int apply_action(struct client *c, enum job_action action, const char *job, const char *step,
@@ -203,9 +205,14 @@ static int run_action_by_filter(struct command_context *ctx, enum job_action act
 	pages.arguments = ARGUMENTS(
 		job_list_request_encode,
 		&(struct job_list_request){.all = true, .all_elements = true, .for_action = true});
-	return option_is_set(ctx->line, "--dry-run")
-		       ? command_show_pages(ctx, &pages, 0)
-		       : bulk_action_apply(ctx->client, &pages, action, ctx->format);
+	if (option_is_set(ctx->line, "--dry-run"))
+		return command_show_pages(ctx, &pages, 0);
+	const bool names_owner = pages.query.user[0] || pages.query.array[0];
+
+	if (action == JOB_ACTION_CANCEL && !names_owner && isatty(STDIN_FILENO) &&
+	    !option_is_set(ctx->line, "--yes"))
+		return bulk_action_cancel_asking(ctx->client, &pages, ctx->format);
+	return bulk_action_apply(ctx->client, &pages, action, ctx->format);
 }
 
 /* Continues after a failure, and returns the exit code of the first. */
@@ -465,8 +472,10 @@ static const struct command subcommands[] = {
 		.name = "cancel",
 		.summary = "Cancel jobs",
 		.description =
-			"Terminates the job if it is running. A cancelled job cannot be retried.",
-		SELECTS_JOBS,
+			"Terminates the job if it is running. A cancelled job cannot be retried. "
+			"On a terminal, asks first if --all or a filter selects other owners' "
+			"jobs, unless --user or --array names them.",
+		SELECTS_JOBS(yes_options),
 		.examples = {"witan job cancel 3ce67dc0",
 			     "witan job cancel --name render --state queued"},
 		.run = run_action,
@@ -477,7 +486,7 @@ static const struct command subcommands[] = {
 		.summary = "Pause jobs after their current step",
 		.description = "The running step finishes, and no further step starts until `witan "
 			       "job resume`.",
-		SELECTS_JOBS,
+		SELECTS_JOBS(NULL),
 		.examples = {"witan job stop 3ce67dc0"},
 		.run = run_action,
 		.action = JOB_ACTION_STOP,
@@ -485,7 +494,7 @@ static const struct command subcommands[] = {
 	{
 		.name = "resume",
 		.summary = "Resume stopped jobs",
-		SELECTS_JOBS,
+		SELECTS_JOBS(NULL),
 		.examples = {"witan job resume 3ce67dc0"},
 		.run = run_action,
 		.action = JOB_ACTION_RESUME,
@@ -496,7 +505,7 @@ static const struct command subcommands[] = {
 		.description =
 			"Ends the step with all its processes. Unlike a cancelled job, an aborted "
 			"one can be continued with `witan job retry` or `witan job skip`.",
-		SELECTS_JOBS,
+		SELECTS_JOBS(NULL),
 		.examples = {"witan job abort 3ce67dc0"},
 		.run = run_action,
 		.action = JOB_ACTION_ABORT,
@@ -508,7 +517,7 @@ static const struct command subcommands[] = {
 			       "working directory was lost with its worker. For an array, retries "
 			       "the failed elements. The job keeps the files that were uploaded "
 			       "with it; see `witan job rerun`.",
-		SELECTS_JOBS,
+		SELECTS_JOBS(NULL),
 		.examples = {"witan job retry 3ce67dc0", "witan job retry --failed --since 2h"},
 		.run = run_retry,
 		.action = JOB_ACTION_RETRY,
@@ -560,7 +569,7 @@ static const struct command subcommands[] = {
 		.summary = "Mark ended jobs as done",
 		.description = "A successful job is archived automatically unless it was submitted "
 			       "with --keep. An archived job cannot be retried.",
-		SELECTS_JOBS,
+		SELECTS_JOBS(NULL),
 		.examples = {"witan job archive 3ce67dc0"},
 		.run = run_action,
 		.action = JOB_ACTION_ARCHIVE,

@@ -1,14 +1,18 @@
 /* Lists the jobs first and then acts on them, so that the action does not affect the selection. */
 #include "cli/job/bulk_action.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 
 #include "cli/base/fail.h"
+#include "cli/base/prompt.h"
 #include "cli/client/failover.h"
 #include "cli/client/pipeline.h"
+#include "cli/job/other_owners.h"
 #include "cli/job/set_warning.h"
 #include "core/base/grow.h"
+#include "sched/api/access.h"
 #include "sched/api/job_columns.h"
 #include "sched/api/jobs.h"
 
@@ -16,6 +20,7 @@ struct selection {
 	enum job_action action;
 	const struct job_set_request *change; /* if set, it replaces the action */
 	enum output_format format;
+	struct other_owners *others; /* if set, their jobs need a confirmation */
 	struct id *jobs;
 	uint32_t count, capacity, changed;
 	int code;
@@ -34,11 +39,51 @@ static int select_jobs(struct client *c, struct pages *pages, struct selection *
 		for (uint32_t row = 0; row < page.row_count; row++) {
 			out->jobs[out->count] =
 				column_read_id(&page, row, &job_columns[JOB_COLUMN_ID]);
-			out->count += !id_is_none(out->jobs[out->count]);
+			if (id_is_none(out->jobs[out->count]))
+				continue;
+			out->count++;
+			if (out->others)
+				other_owners_count(out->others, &page, row);
 		}
 		table_fini(&page);
 	}
 	return EXIT_OK;
+}
+
+/* A job with --keep that has succeeded while the user decided could still be cancelled. */
+static int drop_succeeded(struct client *c, const struct pages *listed, struct selection *selection)
+{
+	struct pages pages = {
+		.method = RPC_JOBS, .arguments = listed->arguments, .query = listed->query};
+	struct selection succeeded = {0};
+	uint32_t left = 0;
+
+	if (listed->query.states & 1u << JOB_EXECUTED)
+		return EXIT_OK;
+	pages.query.states = 1u << JOB_EXECUTED;
+	pages.query.cursor[0] = '\0';
+	const int code = select_jobs(c, &pages, &succeeded);
+
+	if (code == EXIT_OK && succeeded.count > 0) {
+		qsort(succeeded.jobs, succeeded.count, sizeof(struct id), id_compare);
+		for (uint32_t i = 0; i < selection->count; i++)
+			if (!bsearch(&selection->jobs[i], succeeded.jobs, succeeded.count,
+				     sizeof(struct id), id_compare))
+				selection->jobs[left++] = selection->jobs[i];
+		selection->count = left;
+	}
+	free(succeeded.jobs);
+	return code;
+}
+
+static int confirm(const struct selection *selection)
+{
+	char warning[OTHER_OWNERS_TEXT_SIZE + 64];
+
+	snprintf(warning, sizeof(warning), "This cancels %" PRIu32 " job%s, including %s.",
+		 selection->count, selection->count == 1 ? "" : "s",
+		 other_owners_text(selection->others).s);
+	return prompt_confirm(warning);
 }
 
 static enum err encode_request(void *context, uint32_t item, struct buffer *arguments)
@@ -84,6 +129,15 @@ static int apply_to_listing(struct client *c, struct pages *pages, enum rpc_meth
 			    struct selection *selection)
 {
 	int code = select_jobs(c, pages, selection);
+
+	if (code == EXIT_OK && selection->others && selection->others->job_count > 0) {
+		code = confirm(selection);
+		if (code != EXIT_OK) {
+			free(selection->jobs);
+			return code;
+		}
+		code = drop_succeeded(c, pages, selection);
+	}
 	/* The job may have failed again by the second try. The other actions change nothing then. */
 	const struct pipeline pipeline = {.method = method,
 					  .item_count = selection->count,
@@ -112,6 +166,25 @@ int bulk_action_apply(struct client *c, struct pages *pages, enum job_action act
 	struct selection selection = {.action = action, .format = format};
 
 	return apply_to_listing(c, pages, job_action_method(action), &selection);
+}
+
+int bulk_action_cancel_asking(struct client *c, struct pages *pages, enum output_format format)
+{
+	struct selection selection = {.action = JOB_ACTION_CANCEL, .format = format};
+	struct whoami_response self;
+	struct bytes body;
+	const int code = client_call_or_fail(c, RPC_WHOAMI, RPC_NO_ARGUMENTS, &body);
+
+	if (code != EXIT_OK)
+		return code;
+	if (whoami_response_decode(body, &self) != OK)
+		return fail_bad_response();
+	struct other_owners others = {.caller = self.principal};
+
+	/* The director refuses the other roles. Local users have none in shared-key mode. */
+	if (self.principal.role == ACCESS_ADMIN || self.principal.role == ACCESS_NONE)
+		selection.others = &others;
+	return apply_to_listing(c, pages, RPC_JOB_CANCEL, &selection);
 }
 
 int bulk_action_set(struct client *c, struct pages *pages, const struct job_set_request *change,

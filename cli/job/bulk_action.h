@@ -10,6 +10,8 @@
  * of the first failure. */
 int bulk_action_apply(struct client *c, struct pages *pages, enum job_action action,
 		      enum output_format format);
+/* Likewise for cancelling, but first asks on the terminal if that would cancel other owners' jobs. */
+int bulk_action_cancel_asking(struct client *c, struct pages *pages, enum output_format format);
 /* Likewise for a change, whose `prefix` is ignored. */
 int bulk_action_set(struct client *c, struct pages *pages, const struct job_set_request *change,
 		    enum output_format format);
