@@ -105,7 +105,7 @@ await test('output is bounded, and the download is complete', async () => {
   await ui.see('Earlier output is not shown');
   assert.ok((await output.textContent()).split('\n').length <= 2001);
   assert.ok(await output.evaluate((e) => e.scrollHeight - e.scrollTop - e.clientHeight < 8));
-  const [download] = await Promise.all([page.waitForEvent('download'), ui.follow('Download')]);
+  const [download] = await Promise.all([page.waitForEvent('download'), ui.click('Download')]);
   assert.equal(readFileSync(await download.path(), 'utf8').trim().split('\n').length, 300_202);
 });
 
@@ -199,13 +199,13 @@ await test('jobs of one kind are counted, cancelled and retried together', async
   await ui.field('Kind').fill('deployment');
   await ui.seeRows(2);
   await ui.click('Cancel all matching');
-  await ui.confirm('Cancel jobs');
+  await ui.confirm('Cancel 2 jobs');
   await ui.see('Cancelled 2 jobs');
   openGate('other');
   await witan('job', 'wait', other);
   await ui.visit('/jobs?state=failed&kind=control');
   await ui.click('Retry all matching');
-  await ui.confirm('Retry jobs');
+  await ui.confirm('Retry 1 job');
   await ui.see('Retried 1 job');
 });
 
@@ -238,7 +238,6 @@ await test('a service runs from its form, and a failed step can be skipped', asy
   await ui.click('Skip step check');
   await ui.confirm('Skip step');
   await ui.see('Skipped', 'table');
-  await ui.click('Retry');
   await ui.refreshUntil('Succeeded');
   await ui.see('published', '.output');
   await ui.field('Step').selectOption('build');

@@ -1,6 +1,7 @@
 // Puts jobs, workers and the cluster into each of their states, and checks what the pages show and offer.
 // A request that the cluster refuses fails the test, because Chromium logs it as an error.
 import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
 import { writeFileSync } from 'node:fs';
 import { Driver } from './driver.js';
 import { control, createToken, finish, lab, putService, rows, submit, until, witan } from './lab.js';
@@ -31,7 +32,7 @@ async function signIn(name, role) {
 
 /** @type {(expected: string[]) => Promise<unknown>} Wait until exactly these actions are enabled. */
 function seeActions(expected) {
-  const enabled = page.locator('main button:not(.quiet, [aria-disabled])');
+  const enabled = page.locator('main button:not(.quiet, [aria-disabled])').filter({ hasNotText: /^Download$/ });
   return until(`the actions ${expected}`, async () => {
     assert.deepEqual(await enabled.evaluateAll((all) => all.map((e) => e.ariaLabel ?? e.textContent)), expected);
     return true;
@@ -41,7 +42,7 @@ function seeActions(expected) {
 /** @type {(name: string) => Promise<void>} Press a button, confirm if asked, and expect success. */
 async function perform(name) {
   const isRequest = (/** @type {any} */ response) =>
-    response.request().method() !== 'GET' || response.url().includes('/files?');
+    response.request().method() !== 'GET' || response.url().includes('/files?warnings');
   const responded = page.waitForResponse(isRequest);
   await ui.click(name);
   await Promise.race([responded, ui.role('dialog').waitFor().catch(() => {})]);
@@ -152,7 +153,8 @@ await test('each attempt’s output can be read', async () => {
   await seeOutput('Attempt 2try 2\n');
   await ui.field('Attempt').selectOption('Attempt 1');
   await seeOutput('try 1\n');
-  assert.match(await ui.role('link', 'Download').getAttribute('href'), /attempt=1/);
+  const [download] = await Promise.all([page.waitForEvent('download'), ui.click('Download')]);
+  assert.equal(readFileSync(await download.path(), 'utf8'), 'try 1\n');
 });
 
 await test('the calendar shows the result of the last run', async () => {

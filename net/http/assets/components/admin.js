@@ -23,13 +23,15 @@ export function adminPage(title, { subtitle, actions }, content) {
 }
 
 /**
- * A button that deletes a resource after asking.
- * @type {(options: {verb: string, noun: string, name: string, joiner?: string, text: string, path: string[]}) => View}
+ * A button that deletes a resource after asking. `details` loads what the dialog shows below its text.
+ * @type {(options: {verb: string, noun: string, name: string, joiner?: string, text: string, path: string[],
+ *   details?: () => Promise<View>}) => View}
  */
-export function deleteButton({ verb, noun, name, joiner = ' ', text, path }) {
-  return button(verb, () => confirmAction({
+export function deleteButton({ verb, noun, name, joiner = ' ', text, path, details }) {
+  return button(verb, async () => confirmAction({
     title: `${verb} ${noun}${joiner}${name}?`,
     text,
+    fields: details && await details(),
     label: `${verb} ${noun}`,
     danger: true,
     async submit() {

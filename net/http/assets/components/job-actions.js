@@ -1,11 +1,13 @@
 // The actions that the director allows for a job.
-import { download, send, submitJob } from '../lib/api.js';
+import { apiUrl, download, get, send, submitJob } from '../lib/api.js';
 import { capitalize } from '../lib/format.js';
-import { jobTitle } from '../lib/job.js';
+import { FAILED, isActiveWithFailures, jobTitle } from '../lib/job.js';
 import { href } from '../lib/router.js';
 import { mayManage } from '../lib/session.js';
+import { retryElementsButton } from './bulk-actions.js';
 import { button } from './button.js';
 import { confirmAction } from './dialog.js';
+import { downloadButton } from './download-button.js';
 import { toast } from './toast.js';
 /** @import { JobDetail, Step } from '../lib/cluster.js' */
 /** @import { View } from '../lib/dom.js' */
@@ -55,7 +57,8 @@ async function perform(job, action, body) {
 
 /** @param {JobDetail} job */
 export function jobActions(job) {
-  return mayManage(job) && ACTIONS.map(({ name, pointless, warning }) => {
+  if (!mayManage(job)) return null;
+  const buttons = ACTIONS.map(({ name, pointless, warning }) => {
     const verb = capitalize(name);
     const submit = () => perform(job, name);
     const ask = () => confirmAction(
@@ -63,6 +66,7 @@ export function jobActions(job) {
     return job.actions.includes(name) && !pointless?.(job) &&
       button(verb, warning ? ask : submit, { kind: warning && 'danger' });
   });
+  return [isActiveWithFailures(job) && retryElementsButton(job), buttons];
 }
 
 /**
@@ -72,7 +76,7 @@ export function jobActions(job) {
 export function fileActions(job) {
   const path = ['jobs', job.id, 'files'];
   return [
-    button('Download files', () => download(path, { warnings: 'true', confirm: 'false' })),
+    downloadButton('Download files', job.id, () => download(path, { warnings: 'true', confirm: 'false' })),
     button('Delete files', () => confirmAction({
       title: `Delete the result files of ${jobTitle(job)}?`,
       text: 'This frees their part of the quota. They cannot be downloaded again.',
@@ -86,14 +90,26 @@ export function fileActions(job) {
   ];
 }
 
-/** @type {(job: JobDetail, step: Step) => View} */
-export function skipButton(job, { step, name, skippable }) {
-  const label = `Skip step ${name ?? step}`;
-  return skippable && button('Skip', () => confirmAction({
-    title: `${label}?`,
-    text: 'The job will go on without this step.',
-    label: 'Skip step',
-    danger: true,
-    submit: () => perform(job, 'skip', { step: name ?? String(step) }),
-  }), { label });
+/** @type {(job: JobDetail, step: Step, steps: Step[]) => {text: string, retries?: boolean}} */
+function skipEffect(job, step, steps) {
+  if (job.state === 'stopped') return { text: 'The job will leave out this step when it is resumed.' };
+  const text = 'The job will go on without this step.';
+  if (!FAILED.includes(job.state)) return { text };
+  const failed = steps.filter(({ state }) => FAILED.includes(state));
+  if (failed.length === 1 && failed[0] === step) return { text, retries: true };
+  return { text: `The job stays ${job.state} at another step, and will leave out this one when it is retried.` };
+}
+
+/** @type {(job: JobDetail, step: Step, steps: Step[]) => View} */
+export function skipButton(job, step, steps) {
+  const name = step.name ?? String(step.step);
+  const label = `Skip step ${name}`;
+  const { text, retries } = skipEffect(job, step, steps);
+  async function submit() {
+    await perform(job, 'skip', { step: name });
+    // A failed job stays so after a skip, unless that was its last step.
+    if (retries && FAILED.includes((await get(apiUrl(['jobs', job.id]))).state)) await perform(job, 'retry');
+  }
+  const ask = () => confirmAction({ title: `${label}?`, text, label: 'Skip step', danger: true, submit });
+  return step.skippable && button('Skip', ask, { label });
 }

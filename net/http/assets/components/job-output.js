@@ -1,13 +1,14 @@
 // The live output of a job. It follows the end unless the reader has scrolled up or selected text.
-import { apiUrl } from '../lib/api.js';
+import { apiUrl, getBytes, saveBlob } from '../lib/api.js';
 import { h, hasSelection } from '../lib/dom.js';
-import { capitalize } from '../lib/format.js';
+import { capitalize, shortId } from '../lib/format.js';
 import { ENDED } from '../lib/job.js';
 import { OutputStream } from '../lib/output-stream.js';
 import { redraw, retain } from '../lib/render.js';
 import { currentRoute } from '../lib/router.js';
 import { mayManage } from '../lib/session.js';
 import { button } from './button.js';
+import { downloadButton } from './download-button.js';
 import { choiceFilter } from './filters.js';
 import { card, emptyState } from './layout.js';
 import { badge } from './status.js';
@@ -85,6 +86,18 @@ function sourceFilters(job, steps) {
   ];
 }
 
+/**
+ * If a part is unavailable, the transfer breaks off after the rest. Only the page can then say why.
+ * @type {(job: JobDetail, url: string) => Promise<void>}
+ */
+async function downloadOutput({ id }, url) {
+  const content = await getBytes(url).catch((error) => {
+    throw error.status !== 0 ? error : new Error('Cannot download the whole output: a node does not respond, or no ' +
+      `longer has a part of it. “witan logs ${shortId(id)}” gives the reason, and prints what remains.`);
+  });
+  saveBlob(content, `${id}.log`);
+}
+
 /** @type {(job: JobDetail, steps: Step[]) => View} */
 export function jobOutput(job, steps) {
   const title = 'Output';
@@ -113,7 +126,7 @@ export function jobOutput(job, steps) {
     }),
     output.error && button('Reload', () => { seen.round++; redraw(); }),
     sourceFilters(job, steps),
-    h('a', { class: 'button', href: url, download: `${job.id}.log` }, 'Download'),
+    downloadButton('Download', url, () => downloadOutput(job, url)),
   ];
   return card({ title, tools },
     output.error && h('p', { class: 'stale-note bad' }, capitalize(output.error)),

@@ -1,7 +1,7 @@
 // The list of jobs that several pages show.
 import { h } from '../lib/dom.js';
 import { number, owner, shortId } from '../lib/format.js';
-import { displayState, jobTitle, runTime } from '../lib/job.js';
+import { displayState, failedElements, jobTitle, runTime } from '../lib/job.js';
 import { href } from '../lib/router.js';
 import { mayRun } from '../lib/session.js';
 import { icon } from './icon.js';
@@ -22,10 +22,13 @@ export function runLink() {
 }
 
 /** @param {Job} job */
-function progress({ array, failure, reason, step, step_count: stepCount, ended_at: ended }) {
+function progress(job) {
+  const { array, failure, reason, step, step_count: stepCount, ended_at: ended } = job;
   if (array) {
-    return h('span', { class: 'usage' }, `${number(array.succeeded)} of ${number(array.total)} succeeded`,
-      meter(array.total, { ok: array.succeeded, bad: array.errored ?? array.failed, info: array.running }));
+    const failed = failedElements(job);
+    return h('span', { class: 'usage' },
+      `${number(array.succeeded)} of ${number(array.total)} succeeded${failed ? `, ${number(failed)} failed` : ''}`,
+      meter(array.total, { ok: array.succeeded, bad: failed, info: array.running }));
   }
   return failure ?? reason ??
     (stepCount > 1 && (ended ? `${stepCount} steps` : `step ${step} of ${stepCount}`));
@@ -40,10 +43,10 @@ function nameCell(job) {
   ];
 }
 
-/** @type {(jobs: Job[], options: {empty: View, compact?: boolean}) => View} */
-export function jobTable(jobs, { empty, compact }) {
+/** @type {(jobs: Job[], options: {empty: View, compact?: boolean, label?: string}) => View} */
+export function jobTable(jobs, { empty, compact, label = 'Jobs' }) {
   return table(jobs, {
-    label: 'Jobs',
+    label,
     key: (job) => job.id,
     linger: true,
     empty,

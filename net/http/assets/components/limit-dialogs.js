@@ -1,5 +1,5 @@
 // The dialogs that change an owner's limits, and fair share.
-import { apiUrl, get, send } from '../lib/api.js';
+import { apiUrl, get, readItems, send } from '../lib/api.js';
 import { h } from '../lib/dom.js';
 import { FieldError, parsePairs, words } from '../lib/fields.js';
 import { confirmAction } from './dialog.js';
@@ -8,6 +8,7 @@ import { checkbox, field, input } from './form.js';
 /** @import { Values } from './form.js' */
 
 const UNLIMITED = 'unlimited';
+const ACCOUNT = 'account:';
 const GIB = 1024 ** 3;
 const HOUR_MS = 3_600_000;
 
@@ -70,6 +71,35 @@ function changes(before, after) {
   return { ...Object.fromEntries(numbers), resources: Object.fromEntries(resources), ...lists };
 }
 
+/** The logins, their accounts, and the accounts that have jobs, recent use or limits. */
+async function knownNames() {
+  const names = new Set(['root']);
+  for (const list of ['users', 'tokens']) {
+    for await (const { name, account } of readItems([list])) names.add(name).add(account ?? name);
+  }
+  for await (const { key } of readItems(['limits'])) {
+    if (key.startsWith(ACCOUNT)) names.add(key.slice(ACCOUNT.length));
+  }
+  return [...names];
+}
+
+/**
+ * The director takes any name that is no login for a Unix account, so a typo would limit nobody.
+ * @type {(name: string) => Promise<string>}
+ */
+async function ownerKey(name) {
+  const { key } = await get(apiUrl(['limits', name])).catch((error) => {
+    throw error.temporary ? error : new FieldError('owner', error.message);
+  });
+  if (key !== ACCOUNT + name) return key;
+  const names = await knownNames();
+  if (names.includes(name)) return key;
+  const similar = names.find((known) => known.toLowerCase() === name.toLowerCase());
+  const advice = similar ? `Did you mean “${similar}”?` : 'Check the spelling.';
+  throw new FieldError('owner',
+    `The cluster knows no owner “${name}”. ${advice} For a Unix account that has no jobs yet, write “${key}”.`);
+}
+
 /** @type {(defaults: Limits, row?: Limits) => void} Without `row`, the dialog asks for the owner. */
 export function editLimits(defaults, row) {
   const isDefault = row?.key === defaults.key;
@@ -90,9 +120,7 @@ export function editLimits(defaults, row) {
     label: 'Save limits',
     async submit(values) {
       const body = changes(before, values);
-      const key = row?.key ?? (await get(apiUrl(['limits', values.owner.trim()])).catch((error) => {
-        throw error.temporary ? error : new FieldError('owner', error.message);
-      })).key;
+      const key = row?.key ?? await ownerKey(values.owner.trim());
       await send('PATCH', ['limits', key], body);
     },
   });

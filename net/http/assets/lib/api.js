@@ -82,19 +82,41 @@ export function get(url, cancel) {
 }
 
 /**
- * @param {string} method
- * @param {string} url
- * @param {object} [body]
- * @param {Record<string, string>} [headers]
+ * The items of a list, following its cursors.
+ * @type {(segments: string[], query?: Query) => AsyncGenerator<any>}
  */
-export async function sendTo(method, url, body, headers) {
-  const result = await request(url, {
-    method,
-    body: JSON.stringify(body),
-    headers: { 'Content-Type': 'application/json', 'X-Witan-CSRF': '1', ...headers },
-    signal: AbortSignal.timeout(WRITE_TIMEOUT_MS),
+export async function* readItems(segments, query = {}) {
+  let cursor = null;
+  do {
+    const page = await get(apiUrl(segments, { ...query, cursor }));
+    yield* page.items;
+    cursor = page.next_cursor;
+  } while (cursor);
+}
+
+/** @type {(url: string, signal?: AbortSignal) => Promise<Blob>} */
+export async function getBytes(url, signal) {
+  return (await open(url, { signal })).blob().catch(() => {
+    throw new ApiError(0, 'The response was incomplete');
   });
-  apiEvents.dispatchEvent(new Event('changed'));
+}
+
+/** @typedef {(method: string, url: string, body?: object, headers?: Record<string, string>) => Promise<any>} Write */
+
+/** @type {Write} For one of many writes. Call refreshData() after the last. */
+export const sendWithoutRefresh = (method, url, body, headers) => request(url, {
+  method,
+  body: JSON.stringify(body),
+  headers: { 'Content-Type': 'application/json', 'X-Witan-CSRF': '1', ...headers },
+  signal: AbortSignal.timeout(WRITE_TIMEOUT_MS),
+});
+
+export const refreshData = () => apiEvents.dispatchEvent(new Event('changed'));
+
+/** @type {Write} */
+export async function sendTo(method, url, body, headers) {
+  const result = await sendWithoutRefresh(method, url, body, headers);
+  refreshData();
   return result;
 }
 
@@ -107,6 +129,16 @@ export function sendBytes(segments, query, body) {
   return request(apiUrl(segments, query), { method: 'POST', body, headers });
 }
 
+/** @type {(href: string, fileName: string) => void} */
+const save = (href, fileName) => Object.assign(document.createElement('a'), { href, download: fileName }).click();
+
+/** @type {(content: Blob, fileName: string) => void} */
+export function saveBlob(content, fileName) {
+  const url = URL.createObjectURL(content);
+  save(url, fileName);
+  URL.revokeObjectURL(url);
+}
+
 /**
  * Have the browser save a response. It is tried first, because a failed download hides its reason.
  * @param {string[]} segments
@@ -114,7 +146,7 @@ export function sendBytes(segments, query, body) {
  */
 export async function download(segments, query = {}) {
   await (await open(apiUrl(segments, query), {})).body?.cancel();
-  Object.assign(document.createElement('a'), { href: apiUrl(segments, query), download: '' }).click();
+  save(apiUrl(segments, query), '');
 }
 
 let unconfirmed = { content: '', key: '' };

@@ -43,7 +43,7 @@ import { live } from './live.js';
  * @typedef {Execution & Outcome & {id: string, worker_id: string?, reason: string?, failure: string?,
  *   user: string?, uid: number, priority: number, step: number?, step_count: number,
  *   submitted_at: string, array: JobArray?, array_id: string?, array_index: number?,
- *   kind: string?, line: string?, number: number?, account: string?}} Job
+ *   kind: string?, line: string?, number: number?, account: string?, group: string?}} Job
  * @typedef {Job & {signal: number?, cpu_time_ms: number?, peak_memory_bytes: number?, download: string?,
  *   checkpoint_attempt: number?, checkpoint_bytes: number?, checkpoint_reason: string?,
  *   replication: string?, replication_reason: string?, expected_start_at: string?, start_is_estimate: boolean?,
@@ -132,6 +132,13 @@ export const worker = (name) => live(['workers', name]);
 export const jobs = (query) => live(['jobs'], { query });
 /** @type {(query: Query) => Resource<List<Job>>} */
 export const allJobs = (query) => live(['jobs'], { query: { ...query, limit: 1000 }, allPages: true, name: 'all' });
+/** @type {(query: Query) => Resource<List<Job>>} The states in which an array can be after some elements have run. */
+export const startedJobs = (query) => live(['jobs'], {
+  query: { ...query, state: 'executing,stopping,stopped', limit: 1000 },
+  allPages: true,
+  itemsMax: 10_000,
+  name: 'started',
+});
 /** @type {(id: string, intervalMs?: number) => Resource<Outcome>} */
 export const outcome = (id, intervalMs) => live(['jobs', id, 'wait'], { query: { timeout_ms: 0 }, intervalMs });
 /** @type {(id: string) => Resource<JobDetail>} */

@@ -1,4 +1,5 @@
 // Saves a table as CSV. Text is protected from spreadsheets by the same rule as in cli/format/csv.c.
+import { saveBlob } from './api.js';
 
 const MONTHS = ['january', 'february', 'march', 'april', 'may', 'june', 'july', 'august', 'september', 'october',
   'november', 'december'];
@@ -22,7 +23,5 @@ function cell(value) {
 /** @type {(name: string, header: string[], rows: (string | number | Date | null)[][]) => void} */
 export function saveCsv(name, header, rows) {
   const text = [header, ...rows.map((row) => row.map(cell))].map((row) => `${row.join()}\r\n`).join('');
-  const url = URL.createObjectURL(new Blob(['\ufeff', text], { type: 'text/csv' }));
-  Object.assign(document.createElement('a'), { href: url, download: name }).click();
-  URL.revokeObjectURL(url);
+  saveBlob(new Blob(['\ufeff', text], { type: 'text/csv' }), name);
 }

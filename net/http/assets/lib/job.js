@@ -54,6 +54,13 @@ export function displayState(job) {
   return job.state === 'done' ? 'archived' : job.state;
 }
 
+/** @param {Job} job */
+export const failedElements = ({ array }) => (array ? array.errored ?? array.failed : 0);
+
+/** @param {Job} job */
+export const isActiveWithFailures = (job) =>
+  !ENDED.includes(job.state) && job.state !== 'cancelling' && failedElements(job) > 0;
+
 /** @param {Execution} execution a job or a step */
 export function runTime({ state, started_at: started, ended_at: ended }) {
   const end = RUNNING.includes(state) ? now() : ended && Date.parse(ended);

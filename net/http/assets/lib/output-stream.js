@@ -96,7 +96,8 @@ export class OutputStream {
     if (name === 'attempt') this.#begin(data);
     if (name === 'gap') this.#gap(data);
     if (name === 'end') this.#end('');
-    if (name === 'failure') this.#end(data.error.message);
+    // Without a session, the stream resumes after the next login.
+    if (name === 'failure' && data.error.code !== 'unauthenticated') this.#end(data.error.message);
   }
 
   /** @param {{step: number, name: string | null, attempt: number}} begun */

@@ -4,13 +4,17 @@ import { button } from '../components/button.js';
 import { confirmAction } from '../components/dialog.js';
 import { filterBar, search, textFilter } from '../components/filters.js';
 import { field, input, select, textarea } from '../components/form.js';
+import { jobNames } from '../components/job-names.js';
 import { card, emptyState, loaded, pageHeader } from '../components/layout.js';
+import { notice } from '../components/status.js';
 import { paged, table } from '../components/table.js';
 import { send } from '../lib/api.js';
 import * as cluster from '../lib/cluster.js';
 import { h } from '../lib/dom.js';
 import { FieldError, lines } from '../lib/fields.js';
-import { number } from '../lib/format.js';
+import { number, plural } from '../lib/format.js';
+import { JOBS_READ_MAX, selectJobs } from '../lib/job-selection.js';
+import { RUNNING, stateFilter } from '../lib/job.js';
 import { isAdmin } from '../lib/session.js';
 /** @import { Values } from '../components/form.js' */
 /** @import { Group } from '../lib/cluster.js' */
@@ -63,6 +67,19 @@ function addGroup(groups) {
   });
 }
 
+/** @type {(name: string) => Promise<View>} */
+async function waitingJobs(name) {
+  const waiting = await selectJobs({ state: `${stateFilter('waiting')},${stateFilter('running')}` }, (job) =>
+    job.group === name && (job.array ? (job.array.remaining ?? job.array.waiting) > 0 : !RUNNING.includes(job.state)));
+  const count = waiting.jobs.length;
+  return [
+    count > 0 && notice('warn', `${plural(count, 'job')} cannot start until the group is added again:`),
+    jobNames(waiting),
+    !waiting.complete &&
+      notice('warn', `Only the newest ${number(JOBS_READ_MAX)} jobs were checked. Older ones may wait for it too.`),
+  ];
+}
+
 /** @param {Group} group */
 function actions(group) {
   const { name } = group;
@@ -74,9 +91,10 @@ function actions(group) {
     submit: (values) => save(name, values),
   });
   const text = 'New jobs can no longer name it.';
+  const details = () => waitingJobs(name);
   return [
     button('Edit', edit, { label: `Edit ${name}` }),
-    name !== 'all' && deleteButton({ verb: 'Remove', noun: 'group', name, text, path: ['groups', name] }),
+    name !== 'all' && deleteButton({ verb: 'Remove', noun: 'group', name, text, details, path: ['groups', name] }),
   ];
 }
 

@@ -12,8 +12,9 @@ import * as cluster from '../lib/cluster.js';
 import { h } from '../lib/dom.js';
 import { capitalize, duration, number, owner, shortId, size } from '../lib/format.js';
 import {
-  ENDED, FAILED, WAITING, attributeLabel, commandText, displayState, jobTitle, runTime, stateFilter,
+  ENDED, FAILED, WAITING, attributeLabel, commandText, displayState, failedElements, jobTitle, runTime, stateFilter,
 } from '../lib/job.js';
+import { missingFiles } from '../lib/missing-files.js';
 import { currentRoute, href, hrefWith } from '../lib/router.js';
 import { mayManage } from '../lib/session.js';
 /** @import { JobArray, JobDetail, Step } from '../lib/cluster.js' */
@@ -41,6 +42,13 @@ function reasonView(job) {
   ]));
 }
 
+/** @param {JobDetail} job */
+function missingFilesNotice(job) {
+  const [first, ...others] = missingFiles(job);
+  return first &&
+    notice('bad', `Result files are missing: ${first}`, others.length > 0 && `, and ${number(others.length)} more`);
+}
+
 /** @type {(job: JobDetail, steps: Step[]) => View} */
 function stepTable(job, steps) {
   /** @param {number | null} attempt */
@@ -59,7 +67,7 @@ function stepTable(job, steps) {
       ['Worker', (step) => workerLink(step.worker)],
       ['Duration', runTime],
       ['Exit code', (step) => step.exit_code],
-      ['Actions', (step) => skipButton(job, step), 'actions'],
+      ['Actions', (step) => skipButton(job, step, steps), 'actions'],
     ],
   });
 }
@@ -67,7 +75,7 @@ function stepTable(job, steps) {
 /** @type {(job: JobDetail, array: JobArray) => View} */
 function elements(job, array) {
   const { total, succeeded, running, cancelled } = array;
-  const failed = array.errored ?? array.failed;
+  const failed = failedElements(job);
   const waiting = array.remaining ?? array.waiting;
   /** @type {(tone: string, value: number, text: string) => View} */
   const count = (tone, value, text) => h('span', { class: `dot ${tone}` }, `${number(value)} ${text}`);
@@ -131,6 +139,7 @@ function valuesCard({ values, columns }) {
 function body(job) {
   const steps = job.step_count > 1 ? cluster.steps(job.id) : null;
   return split([
+    missingFilesNotice(job),
     reasonView(job),
     steps && card({ title: 'Steps' }, loaded(steps, ({ items }) => stepTable(job, items))),
     job.array ? elements(job, job.array) : jobOutput(job, steps?.data?.items ?? []),
@@ -152,7 +161,7 @@ export function jobPage({ id }) {
   return [
     pageHeader(job ? jobTitle(job) : 'Job', {
       subtitle: h('code', {}, job?.id ?? id),
-      status: job && badge(displayState(job)),
+      status: job && [badge(displayState(job)), missingFiles(job).length > 0 && badge('files missing')],
       actions: job && [
         job.download && ENDED.includes(job.state) && hasRun(job) && mayManage(job) && fileActions(job),
         jobActions(job),

@@ -6,9 +6,19 @@ import { card, emptyState, loaded, pageHeader, tabs } from '../components/layout
 import { PAGE_SIZE, cursorPager } from '../components/table.js';
 import * as cluster from '../lib/cluster.js';
 import { h } from '../lib/dom.js';
-import { stateFilter } from '../lib/job.js';
+import { isActiveWithFailures, stateFilter } from '../lib/job.js';
 import { href } from '../lib/router.js';
-/** @import { Route } from '../lib/router.js' */
+/** @import { Query, Route } from '../lib/router.js' */
+
+/**
+ * An array is not in the state `failed` until all its elements have ended.
+ * @param {Query} filters
+ */
+function activeArraysCard(filters) {
+  const arrays = cluster.startedJobs(filters).data?.items.filter(isActiveWithFailures) ?? [];
+  return arrays.length > 0 && card({ title: 'Unfinished arrays with failed elements' },
+    jobTable(arrays.slice(0, PAGE_SIZE), { empty: null, label: 'Unfinished arrays' }));
+}
 
 /** @param {Route} route */
 export function jobsPage({ query }) {
@@ -28,10 +38,12 @@ export function jobsPage({ query }) {
     pageHeader('Jobs', { actions: [Boolean(jobs.data?.items.length) && bulkButton(query.state, filters), runLink()] }),
     tabs('State', 'state',
       { All: '', Running: 'running', Waiting: 'waiting', Failed: 'failed', Ended: 'ended' }),
-    card({},
-      filterBar(textFilter('q', 'Search by name or ID'), textFilter('user', 'Owner'),
-        textFilter('worker', 'Worker'), textFilter('kind', 'Kind'), periodFilter()),
-      loaded(jobs, ({ items, next_cursor: next }) =>
-        [jobTable(items, { empty }), cursorPager(next)])),
+    h('div', { class: 'stack' },
+      query.state === 'failed' && activeArraysCard(filters),
+      card({},
+        filterBar(textFilter('q', 'Search by name or ID'), textFilter('user', 'Owner'),
+          textFilter('worker', 'Worker'), textFilter('kind', 'Kind'), periodFilter()),
+        loaded(jobs, ({ items, next_cursor: next }) =>
+          [jobTable(items, { empty }), cursorPager(next)]))),
   ];
 }
