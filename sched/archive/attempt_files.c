@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <stdlib.h>
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
@@ -19,6 +20,7 @@
 #include "sched/archive/tree_extract.h"
 #include "sched/archive/verified_file.h"
 #include "sched/image/upload_overlay.h"
+#include "sched/proto/exec/reserved_variables.h"
 #include "sched/proto/files/job_inputs.h"
 #include "sched/report/disk_room.h"
 #include "sched/report/report.h"
@@ -29,6 +31,7 @@ struct submitted_files {
 	const struct image_plan *image;
 	bool has_upload;
 	bool is_tree;
+	enum link_copies link_copies;
 	const struct tree *tree;
 	struct verified_file *archive; /* the upload, unless it is a tree; opened on first use */
 	struct verified_file *input;
@@ -44,6 +47,9 @@ static void find_submitted_files(struct submitted_files *files, const struct fil
 	files->plan = plan;
 	files->has_upload = plan->upload_id.size > 0;
 	files->is_tree = plan->upload_id.parts_size > 0;
+	/* The results may go to that very directory, where a directory cannot replace the link. */
+	files->link_copies = getenv(LASTING_VARIABLE) ? COPY_LINKED_FILES : COPY_LINKED_TREES;
+	unsetenv(LASTING_VARIABLE);
 }
 
 static bool open_input(struct submitted_files *files)
@@ -162,7 +168,7 @@ static bool write_results(struct submitted_files *files, struct earlier_results 
 	const struct bytes patterns = files->plan->download;
 	struct results_writer *writer = results_writer_open(FILES_RESULTS_FD);
 	struct uploaded_files uploaded;
-	const struct result_sources sources = {patterns, &uploaded, earlier, true};
+	const struct result_sources sources = {patterns, &uploaded, earlier, files->link_copies};
 	uint64_t changed_size = 0;
 
 	uploaded_files_init(&uploaded);
@@ -224,7 +230,7 @@ static void save_checkpoint(void)
 	const struct files_plan *plan = submitted.plan;
 	struct uploaded_files uploaded;
 	const struct checkpoint_results results = {
-		.sources = {plan->download, &uploaded, submitted.earlier, true},
+		.sources = {plan->download, &uploaded, submitted.earlier, submitted.link_copies},
 		.kill_time_us = kill_time_us};
 
 	uploaded_files_init(&uploaded);
@@ -298,7 +304,7 @@ static bool results_may_fit(void)
 	uint64_t size = 0;
 
 	(void)!ftruncate(FILES_RESULTS_FD, 0);
-	list_results(submitted.plan->download, add_size, &size);
+	list_packed_results(submitted.plan->download, submitted.link_copies, add_size, &size);
 	if (!disk_has_room(FILES_RESULTS_FD, size))
 		make_room(NULL);
 	return has_room_for(size) || report("cannot pack the files: %s", strerror(ENOSPC));

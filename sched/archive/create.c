@@ -40,7 +40,9 @@ struct creator {
 	bool incomplete;                       /* a result file could not be read */
 	const struct uploaded_files *uploaded; /* NULL for an upload */
 	bool adds_unchanged;                   /* only those files; otherwise only the rest */
-	struct bytes link_patterns; /* the download patterns, if the targets of links are copied */
+	enum link_copies link_copies;
+	struct bytes link_patterns; /* all download patterns */
+	bool is_target_written;     /* the current file stands for a link, and is newer than that */
 	const int *linked_fd;  /* if set, the current file is read from it, and not from its path */
 	const char *filter;    /* a download pattern that names must match, or NULL */
 	bool names_inputs;     /* the current pattern asks for them */
@@ -293,8 +295,11 @@ static bool is_wanted_result(const struct creator *c, const FTSENT *file, const 
 		return false;
 	if (!c->names_inputs && uploaded_files_is_input(c->uploaded, name, file->fts_info == FTS_D))
 		return false;
+	const bool is_unchanged =
+		uploaded && uploaded->unchanged && !uploaded->is_input && !c->is_target_written;
+
 	/* An unreadable directory may contain matches. */
-	return (uploaded && uploaded->unchanged && !uploaded->is_input) == c->adds_unchanged &&
+	return is_unchanged == c->adds_unchanged &&
 	       (!c->filter || (file->fts_info == FTS_DNR && may_enter(c->filter, name)) ||
 		(name[0] && download_pattern_matches(c->filter, name)));
 }
@@ -426,6 +431,15 @@ static bool was_uploaded(const struct creator *c, const char *name)
 	return c->uploaded && uploaded_files_find(c->uploaded, name);
 }
 
+/* An uploaded link is as it was even if the job has written through it. Its target was not compared
+ * with the upload, which gave it an older time than that at which it created the link. */
+static bool is_written_since(const struct stat *target, const struct stat *link)
+{
+	return target->st_mtime != link->st_ctime
+		       ? target->st_mtime > link->st_ctime
+		       : target->st_mtim.tv_nsec >= link->st_ctim.tv_nsec;
+}
+
 /* Directories are copied only for the outermost link, which rules out cycles. */
 static bool visit_link(struct creator *c, const FTSENT *link, const char *name,
 		       bool may_be_directory)
@@ -448,12 +462,16 @@ static bool visit_link(struct creator *c, const FTSENT *link, const char *name,
 	if (fd < 0)
 		return read_failed(c, link->fts_path, errno);
 	snprintf(path, sizeof(path), "%s", name);
-	return visit_linked(c, fd, path, 0);
+	c->is_target_written = !is_directory && is_written_since(&st, link->fts_statp);
+	const bool ok = visit_linked(c, fd, path, 0);
+
+	c->is_target_written = false;
+	return ok;
 }
 
 static bool may_copy_target(const struct creator *c, const FTSENT *file, const char *name)
 {
-	return file->fts_info == FTS_SL && c->link_patterns.len > 0 &&
+	return file->fts_info == FTS_SL && c->link_copies != COPY_NO_LINKS &&
 	       (!c->filter || download_pattern_matches(c->filter, name));
 }
 
@@ -482,7 +500,7 @@ static bool add_tree(struct creator *c, char *path)
 		if (is_ignored(c, file, name))
 			fts_set(walk, file, FTS_SKIP);
 		else if (may_copy_target(c, file, name))
-			ok = visit_link(c, file, name, true);
+			ok = visit_link(c, file, name, c->link_copies == COPY_LINKED_TREES);
 		else
 			ok = visit(c, file, name);
 	}
@@ -670,8 +688,8 @@ static bool add_changed_results(struct creator *c, const struct result_sources *
 {
 	c->tolerate_changes = true;
 	c->uploaded = sources->uploaded;
-	if (sources->copies_link_targets)
-		c->link_patterns = sources->patterns;
+	c->link_copies = sources->link_copies;
+	c->link_patterns = sources->patterns;
 	return add_earlier_results(c, sources) && add_results(c, sources->patterns);
 }
 
@@ -707,8 +725,16 @@ bool create_changed_results(struct results_writer *writer, const struct result_s
 void list_results(struct bytes patterns, void (*visitor)(void *context, const struct stat *st),
 		  void *context)
 {
-	struct creator c = {
-		.result_visitor = visitor, .link_patterns = patterns, .context = context};
+	list_packed_results(patterns, COPY_LINKED_TREES, visitor, context);
+}
+
+void list_packed_results(struct bytes patterns, enum link_copies link_copies,
+			 void (*visitor)(void *context, const struct stat *st), void *context)
+{
+	struct creator c = {.result_visitor = visitor,
+			    .link_copies = link_copies,
+			    .link_patterns = patterns,
+			    .context = context};
 
 	while (patterns.len > 0)
 		(void)add_matches(&c, bytes_split(patterns, '\n', &patterns));

@@ -23,12 +23,14 @@ typedef void upload_visitor(void *context, const char *path, const char *name,
 bool check_upload(char *const *paths, struct upload_check *check, upload_visitor *visitor,
 		  void *context);
 
+/* Which links to something else in the current directory are archived as a copy of that. */
+enum link_copies { COPY_NO_LINKS, COPY_LINKED_FILES, COPY_LINKED_TREES /* and files */ };
+
 struct result_sources {
 	struct bytes patterns; /* see struct job_files */
 	const struct uploaded_files *uploaded;
 	struct earlier_results earlier;
-	/* A link to something else in the current directory is archived as a copy of that. */
-	bool copies_link_targets;
+	enum link_copies link_copies;
 };
 
 /* Archive whatever matches the patterns. The unchanged files come last, after `changed_size` bytes.
@@ -41,6 +43,9 @@ bool create_changed_results(struct results_writer *writer, const struct result_s
 /* Pass the files that match the patterns to `visitor`. Prints no errors. */
 void list_results(struct bytes patterns, void (*visitor)(void *context, const struct stat *st),
 		  void *context);
+/* Likewise, but with only the targets of those links that are copied. */
+void list_packed_results(struct bytes patterns, enum link_copies link_copies,
+			 void (*visitor)(void *context, const struct stat *st), void *context);
 /* The same for the names of files and symbolic links. */
 void list_result_names(struct bytes patterns, void (*visitor)(void *context, const char *name),
 		       void *context);

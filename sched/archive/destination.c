@@ -22,6 +22,8 @@
 #include "core/os/fd.h"
 #include "sched/archive/digest.h"
 #include "sched/archive/file_digest.h"
+#include "sched/proto/files/path_pattern.h"
+#include "sched/proto/results/result_losses.h"
 #include "sched/report/report.h"
 
 #define WRITEBACK_BYTES    (8u << 20)
@@ -290,6 +292,24 @@ static bool keep_local(const struct target *t, const char *why)
 	return true;
 }
 
+/* Whether a local link leads to the entry's content, in a file that this download leaves alone. It
+ * does if the job ran in this directory, and the entry is the copy of that link's target. */
+static bool is_link_to_same(const struct destination *d, const struct target *t)
+{
+	char text[PATH_MAX] = "", name[PATH_MAX];
+	struct stat st;
+
+	if (t->entry->kind != TAR_FILE || readlink(t->base, text, sizeof(text) - 1) < 0 ||
+	    !result_link_resolve(t->name, text, name) || download_patterns_match(d->patterns, name))
+		return false;
+	if (lstat(text, &st) != 0 || !S_ISREG(st.st_mode) ||
+	    (uint64_t)st.st_size != t->entry->size || st.st_mtime != t->entry->mtime.tv_sec)
+		return false;
+	const struct id digest = digest_path(text);
+
+	return !id_is_none(digest) && id_equal(digest, digest_path(t->temporary));
+}
+
 /* Looks at the local file only now, because writing the temporary one can take long. */
 static bool replace(struct destination *d, const struct target *t)
 {
@@ -300,6 +320,8 @@ static bool replace(struct destination *d, const struct target *t)
 					      : "changed both here and in the job";
 	const bool has_local = is_first && lstat(t->base, &local) == 0 && !S_ISDIR(local.st_mode);
 
+	if (has_local && is_link_to_same(d, t))
+		return unlink(t->temporary) == 0 || failed(t, strerror(errno));
 	if (has_local && (d->is_of_failed_job || is_edited(d, t, &local)) &&
 	    differs_from_local(t) && !keep_local(t, why))
 		return false;

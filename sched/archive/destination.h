@@ -14,6 +14,7 @@
 struct destination {
 	int fd;
 	uint64_t submitted_us; /* on this machine's clock; 0 if it is unknown */
+	struct bytes patterns; /* what the download may write */
 	bool is_of_failed_job; /* the entries that are being written */
 	struct pending_syncs unsynced;
 	struct id_map written; /* a set of digest_name() */

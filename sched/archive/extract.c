@@ -118,6 +118,7 @@ bool extract_results(int fd, struct destination *destination, struct bytes patte
 	const struct extract_source source = {.tar = {read_descriptor, &fd, TAR_ANY_FORMAT},
 					      .patterns = patterns};
 
+	destination->patterns = patterns;
 	return extract(&(struct extractor){
 		.source = source, .download = destination, .unchanged = unchanged});
 }

@@ -156,6 +156,8 @@ void job_environment_build(const struct job_host *host, const struct assignment 
 	if (assignment->options.files.download.len > 0 && assignment->run == 0 &&
 	    assignment->directory[0] == '\0')
 		env_add(&added, PRIVATE_VARIABLE "=1");
+	if (assignment->options.files.download.len > 0 && assignment->directory[0] != '\0')
+		env_add(&added, LASTING_VARIABLE "=1");
 	if (!assignment->options.image.reference[0]) { /* an image has its own defaults */
 		env_add_default(&added, assignment, "PATH=", host->path);
 		if (assignment->user[0] ==

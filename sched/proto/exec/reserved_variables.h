@@ -11,6 +11,8 @@
 #define PACK_VARIABLE "WITAN_FILES_PACK"
 /* From the worker, for a job with results: nothing else uses its directory afterwards. */
 #define PRIVATE_VARIABLE "WITAN_FILES_PRIVATE"
+/* From the worker, for a job with results: its user has chosen its directory, which outlasts it. */
+#define LASTING_VARIABLE "WITAN_FILES_LASTING"
 /* From the worker, for a job with results: its kill_after. */
 #define KILL_AFTER_VARIABLE "WITAN_FILES_KILL_AFTER_MS"
 /* For a job without that variable. */
