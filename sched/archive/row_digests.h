@@ -4,6 +4,7 @@
 
 #include <stdbool.h>
 
-/* Answer the CLI's list of rows (DIGEST_VERB). The file `table` does not count, because the rows are
- * compared themselves; it may be "". `shared` is NULL-terminated. Errors are printed. */
+/* Answer the CLI's list of rows (DIGEST_VERB). The file `table` counts only if a path names it, because
+ * the rows are compared themselves; it may be "".
+ * `shared` is NULL-terminated. Errors are printed. */
 bool row_digests_answer(char *const *shared, const char *table, bool rereads);

@@ -15,10 +15,11 @@
 #include "sched/os/interpreter.h"
 
 #define REQUIRE_PYTHON                                                                             \
-	PYTHON_GUARD_START "; echo \"witan: this worker lacks $0, the Python in your "             \
-			   "PATH; install it there, or choose the directories with --env "         \
-			   "PATH=DIRECTORIES\" >&2; "                                              \
-			   "exit 127"
+	"test -x \"$0\" && exec \"$@\""                                                            \
+	"; echo \"witan: this worker lacks $0, the Python in your "                                \
+	"PATH; install it there, or choose the directories with --env "                            \
+	"PATH=DIRECTORIES\" >&2; "                                                                 \
+	"exit 127"
 /* /bin/sh -c SCRIPT PYTHON */
 #define GUARD_WORDS 4u
 

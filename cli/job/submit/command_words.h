@@ -9,8 +9,5 @@
 #include "cli/base/options.h"
 #include "core/base/bytes.h"
 
-/* Of that shell's script. */
-#define PYTHON_GUARD_START "test -x \"$0\" && exec \"$@\""
-
 /* Prints any error and returns the exit code. */
 int command_words_encode(const struct command_line *line, struct buffer *out);

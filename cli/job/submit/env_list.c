@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "cli/base/fail.h"
+#include "core/base/bytes_ops.h"
 #include "sched/job/spec/variables.h"
 
 /* This process's NAME=VALUE entry, or NULL. */
@@ -32,6 +33,20 @@ int env_list_add(struct job_builder *builder, const char *value)
 	if (job_builder_add(builder, job_attribute_named("env"), entry).status != ITEM_ADDED)
 		return fail(EXIT_USAGE, "--env can set at most %u variables", ARGV_MAX);
 	return EXIT_OK;
+}
+
+void env_list_copied(const struct command_line *line, struct buffer *out)
+{
+	for (uint32_t i = 0; i < line->option_count; i++) {
+		const struct option_use *use = &line->options[i];
+
+		if (strcmp(use->option->name, "--env") != 0 || strchr(use->value, '='))
+			continue;
+		const char *entry = find_inherited(use->value);
+
+		if (entry)
+			buffer_must_append(out, bytes_of(entry, strlen(entry) + 1));
+	}
 }
 
 int env_list_check(const struct job_spec *spec)

@@ -14,5 +14,7 @@
 
 /* Add the value of one --env. Prints any error and returns the exit code. */
 int env_list_add(struct job_builder *builder, const char *value);
+/* Append NAME=VALUE and a NUL for each variable that is copied from this environment. */
+void env_list_copied(const struct command_line *line, struct buffer *out);
 /* Refuse the job, or warn, if it would not get some of its variables. Returns the exit code. */
 int env_list_check(const struct job_spec *spec);

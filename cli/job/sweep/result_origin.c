@@ -17,7 +17,7 @@ static uint64_t hash_numbers(uint64_t command, uint64_t shared, uint64_t own)
 
 uint64_t result_origin_hash(const struct result_origin *origin)
 {
-	return hash_numbers(origin->command, origin->shared, origin->own);
+	return hash_numbers(origin->command, origin->shared, origin->own ^ origin->named);
 }
 
 struct version_text result_origin_version(const struct result_origin *origin)
@@ -60,7 +60,7 @@ enum origin_match result_origin_compare(const struct result_origin *earlier, boo
 	if (now->own == ORIGIN_UNREADABLE && earlier->own != ORIGIN_UNREADABLE)
 		return ORIGIN_LOST_INPUT;
 	if (earlier->shared != 0)
-		return ORIGIN_SAME;
+		return earlier->named == now->named ? ORIGIN_SAME : ORIGIN_OTHER_NAMED;
 	if (earlier->file_times == 0)
 		return ORIGIN_UNKNOWN;
 	if (earlier->file_times != now->file_times)

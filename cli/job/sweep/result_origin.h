@@ -14,7 +14,9 @@
 struct result_origin {
 	uint64_t command;
 	uint64_t shared;
-	uint64_t own; /* also 0 if the rows have no files of their own */
+	uint64_t own;   /* also 0 if the rows have no files of their own */
+	uint64_t named; /* of the files in place that the row's values name; 0 if there are none */
+	uint64_t outputs; /* only in a directory's header; see named_files.h */
 	/* The sizes and times of all uploaded files, which an entry without `shared` has instead. */
 	uint64_t file_times;
 };
@@ -28,6 +30,7 @@ enum origin_match {
 	ORIGIN_OTHER_COMMAND,
 	ORIGIN_OTHER_SHARED,
 	ORIGIN_LOST_INPUT,
+	ORIGIN_OTHER_NAMED, /* the row itself may have changed that file */
 	ORIGIN_UNKNOWN,
 	ORIGIN_MATCH_COUNT,
 };

@@ -29,7 +29,7 @@ CODEC_TABLE(results_header, results_header, FIELD_CUSTOM(is_resumed, index_versi
 	    FIELD_STR(named_by), FIELD_BIN(line, RESULTS_INDEX_MAX),
 	    FIELDS_IF_SET(FIELD_BOOL(has_exact_table), FIELD_U64(origin.command),
 			  FIELD_U64(origin.file_times), FIELD_U64(settings), FIELD_STR(pending_key)),
- FIELDS_IF_SET(FIELD_U64(origin.shared)));
+	    FIELDS_IF_SET(FIELD_U64(origin.shared)), FIELDS_IF_SET(FIELD_U64(origin.outputs)));
 CODEC_TABLE(results_entry, results_entry, FIELD_U32(index), FIELD_STR(name),
 	    FIELD_U32(stored_attempt), FIELD_BOOL(lacks_path), FIELD_BIN(line, RESULTS_INDEX_MAX),
 	    FIELDS_OPTIONAL(FIELD_U32(stdout_name), FIELD_U32(stderr_name),
@@ -38,7 +38,8 @@ CODEC_TABLE(results_entry, results_entry, FIELD_U32(index), FIELD_STR(name),
 	    FIELDS_IF_SET(FIELD_BIN(exact_line, RESULTS_INDEX_MAX), FIELD_ID(values),
 			  FIELD_BOOL(has_succeeded), FIELD_BOOL(is_cut), FIELD_BOOL(is_forgotten),
 			  FIELD_U64(origin.command), FIELD_U64(origin.file_times)),
- FIELDS_IF_SET(FIELD_U64(origin.shared), FIELD_U64(origin.own), FIELD_U64(kept_for)));
+	    FIELDS_IF_SET(FIELD_U64(origin.shared), FIELD_U64(origin.own), FIELD_U64(kept_for)),
+	    FIELDS_IF_SET(FIELD_U64(origin.named)));
 
 struct id results_values_hash(const struct bytes *values, uint32_t count)
 {

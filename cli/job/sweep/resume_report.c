@@ -23,6 +23,7 @@ static const char *const differences[ORIGIN_MATCH_COUNT] = {
 	[ORIGIN_OTHER_COMMAND] = "came from another command",
 	[ORIGIN_OTHER_SHARED] = "came from shared files that have changed since",
 	[ORIGIN_LOST_INPUT] = "came from an input that can no longer be read",
+	[ORIGIN_OTHER_NAMED] = "named a file that has changed since",
 	[ORIGIN_UNKNOWN] = "came from a command and files that were not recorded",
 };
 

@@ -248,6 +248,18 @@ static bool needs_file_times(struct bytes entries)
 	return false;
 }
 
+/* Until a row has succeeded, a file that was missing may be an input that the user has yet to supply. */
+static const uint64_t *known_outputs(const struct results_directory *d, uint64_t command)
+{
+	struct bytes entries = d->entries;
+	struct results_entry entry;
+
+	while (d->header.origin.command == command && results_index_next(&entries, &entry))
+		if (entry.has_succeeded && entry.origin.command == command)
+			return &d->header.origin.outputs;
+	return NULL;
+}
+
 int sweep_make_plan(struct sweep *sweep, struct client *c, const struct job_array *followed)
 {
 	struct submission *submission = sweep->submission;
@@ -268,10 +280,13 @@ int sweep_make_plan(struct sweep *sweep, struct client *c, const struct job_arra
 	if (code == EXIT_OK && option_is_set(sweep->line, "--stdin"))
 		code = sweep_inputs_add_stdin(sweep->line, c, &sweep->start.origin.command);
 	if (code == EXIT_OK)
-		code = sweep_inputs_read(sweep->line, submission, &spec, &range,
-					 needs_file_times(sweep->directory.entries), &files);
+		code = sweep_inputs_read(
+			sweep->line, submission, &spec, &range,
+			needs_file_times(sweep->directory.entries),
+			known_outputs(&sweep->directory, sweep->start.origin.command), &files);
 	sweep->start.origin.shared = files.shared;
-	if (code == EXIT_OK && (sweep->is_resumed || files.own.len > 0))
+	sweep->start.origin.outputs = files.outputs;
+	if (code == EXIT_OK && (sweep->is_resumed || files.own.len + files.named.len > 0))
 		code = plan_rows(sweep, &range, &files, followed);
 	sweep_inputs_fini(&files);
 	return code;

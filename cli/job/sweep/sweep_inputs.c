@@ -11,15 +11,14 @@
 #include "cli/base/fail.h"
 #include "cli/job/files/files_child.h"
 #include "cli/job/files/job_sources.h"
-#include "cli/job/submit/command_words.h"
 #include "cli/job/submit/standard_input.h"
 #include "cli/job/sweep/file_rows.h"
+#include "cli/job/sweep/named_files.h"
 #include "cli/job/sweep/results_index.h"
 #include "core/base/bytes_ops.h"
 #include "core/os/fd.h"
 #include "sched/job/arrays/row.h"
 #include "sched/job/arrays/row_paths.h"
-#include "sched/job/arrays/table_command.h"
 #include "sched/proto/files/prepare_protocol.h"
 
 /* Files in place may add up to terabytes, so a larger one counts by its size and time. */
@@ -109,107 +108,57 @@ static void add_file_of_row(void *context, const struct columns *row)
 	append_number(files->own, hash);
 }
 
-/* A relative path is in place only if all rows have one directory, and an absolute one only outside
- * an image. */
-static void add_script(const struct job_spec *spec, struct bytes word, bool has_row_directory,
-		       struct sweep_inputs *out)
+static void mix_file(void *context, const char *path)
 {
-	const bool is_absolute = bytes_has_prefix(word, BYTES("/"));
-	char path[PATH_MAX];
+	uint64_t *hash = context;
 
-	if (is_absolute ? spec->exec_options.image.reference[0] != '\0'
-			: !spec->directory[0] || has_row_directory)
-		return;
-	snprintf(path, sizeof(path), "%s/%.*s", is_absolute ? "" : spec->directory,
-		 BYTES_ARG(word));
-	const uint64_t hash = hash_in_place(path);
-
-	if (hash == ORIGIN_UNREADABLE)
-		return;
-	out->shared = mix_number(out->shared, hash);
-	out->coverage.has_files_in_place = true;
+	*hash = mix_number(*hash, hash_in_place(path));
 }
 
-struct words {
-	struct unpack u;
-	uint32_t left;
+struct named_by_rows {
+	struct named_files *files;
+	struct buffer *hashes;
+	bool has_any;
 };
 
-/* Empty at the end. */
-static struct bytes next_word(struct words *words)
+static void add_named_by_row(void *context, const struct columns *row)
 {
-	if (words->left == 0)
-		return BYTES("");
-	words->left--;
-	return unpack_text(&words->u, JOB_TEXT_MAX);
+	struct named_by_rows *named = context;
+	uint64_t hash = 0;
+
+	named_files_visit(named->files, row, true, mix_file, &hash);
+	append_number(named->hashes, hash);
+	named->has_any = named->has_any || hash != 0;
 }
 
-/* `words` follow /bin/sh. If witan has put that in front of the command, this skips its arguments. */
-static bool skip_own_shell(struct words *words)
+static void add_named_files(const struct line_file *table, const struct job_spec *spec,
+			    const struct job_array *range, const uint64_t *known_outputs,
+			    struct sweep_inputs *out)
 {
-	struct words rest = *words;
-	const bool has_script = bytes_equal(next_word(&rest), BYTES("-c"));
-	const struct bytes script = next_word(&rest);
+	struct named_files files;
+	struct named_by_rows named = {.files = &files, .hashes = &out->named};
+	const uint64_t without_files = out->shared;
+	struct columns columns;
 
-	if (!has_script || !(bytes_has_prefix(script, BYTES(PYTHON_GUARD_START)) ||
-			     bytes_has_prefix(script, BYTES(JOINING_SCRIPT_START " \"${1}\""))))
-		return false;
-	(void)next_word(&rest); /* $0 */
-	*words = rest;
-	return true;
-}
-
-/* Returns the word after the options and variables of env. */
-static struct bytes skip_env(struct words *words, bool *changes_directory)
-{
-	for (;;) {
-		const struct bytes word = next_word(words);
-
-		if (bytes_has_prefix(word, BYTES("--chdir=")))
-			*changes_directory = true;
-		else if (bytes_equal(word, BYTES("-S")))
-			(void)next_word(words);
-		else if (!bytes_has_prefix(word, BYTES("-")) &&
-			 bytes_before(word, '=').len == word.len)
-			return word;
-	}
-}
-
-/* The program if it has a path, or else its first operand, as in `python3 -u fit.py`. Other arguments
- * may name files that the job writes. */
-static void add_script_of_command(const struct job_spec *spec, struct bytes command,
-				  struct sweep_inputs *out)
-{
-	struct words words;
-	bool has_row_directory = false;
-
-	words.left = unpack_init_array(&words.u, command);
-	struct bytes program = next_word(&words), operand;
-
-	for (;;) {
-		if (bytes_equal(program, BYTES(ENV_PROGRAM)) || bytes_equal(program, BYTES("env")))
-			program = skip_env(&words, &has_row_directory);
-		else if (bytes_equal(program, BYTES("/bin/sh")) && skip_own_shell(&words))
-			program = next_word(&words);
-		else
-			break;
-	}
-	do
-		operand = next_word(&words);
-	while (bytes_has_prefix(operand, BYTES("-")));
-	if (bytes_before(program, '/').len < program.len)
-		add_script(spec, program, has_row_directory, out);
-	add_script(spec, operand, has_row_directory, out);
+	columns_read(buffer_bytes(&table->columns), &columns);
+	named_files_init(&files, spec, &columns, known_outputs ? *known_outputs : 0);
+	named_files_visit(&files, &columns, false, mix_file, &out->shared);
+	if (columns.count > 0)
+		visit_rows(table, range, add_named_by_row, &named);
+	if (!named.has_any)
+		buffer_clear(&out->named);
+	out->coverage.has_files_in_place = named.has_any || out->shared != without_files;
+	out->outputs = known_outputs ? *known_outputs : ~files.found;
+	named_files_fini(&files);
 }
 
 static void add_files_in_place(const struct line_file *table, const struct job_spec *spec,
-			       const struct job_array *range, struct sweep_inputs *out)
+			       const struct job_array *range, const uint64_t *known_outputs,
+			       struct sweep_inputs *out)
 {
-	const uint32_t step_count = job_spec_is_gang(spec) ? 1 : job_spec_step_count(spec);
 	struct columns columns;
 
-	for (uint32_t i = 0; i < step_count; i++)
-		add_script_of_command(spec, job_spec_step(spec, i).command, out);
+	add_named_files(table, spec, range, known_outputs, out);
 	if (spec->exec_options.image.mounts.len > 0)
 		out->shared = mix(out->shared, spec->exec_options.image.mounts);
 	columns_read(buffer_bytes(&table->columns), &columns);
@@ -303,7 +252,8 @@ static int add_uploads(const struct row_uploads *uploads, const struct line_file
 
 int sweep_inputs_read(const struct command_line *line, const struct submission *submission,
 		      const struct job_spec *spec, const struct job_array *range,
-		      bool needs_file_times, struct sweep_inputs *out)
+		      bool needs_file_times, const uint64_t *known_outputs,
+		      struct sweep_inputs *out)
 {
 	const struct line_file *table = &submission->line_file;
 	AUTO_ROW_UPLOADS uploads = {0};
@@ -312,13 +262,14 @@ int sweep_inputs_read(const struct command_line *line, const struct submission *
 	*out = (struct sweep_inputs){.shared = NO_SHARED_FILES,
 				     .coverage.has_shared_uploads = uploads.shared.paths.len > 0,
 				     .own = BUFFER_INIT(SIZE_MAX),
+				     .named = BUFFER_INIT(SIZE_MAX),
 				     .file_times = BUFFER_INIT(SIZE_MAX)};
 	if (code == EXIT_OK && uploads.shared.paths.len + uploads.own.len > 0)
 		code = add_uploads(&uploads, table, range, option_is_set(line, "--reread"), out);
 	if (code == EXIT_OK && needs_file_times)
 		code = row_uploads_fingerprint(&uploads, table, range, &out->file_times);
 	if (code == EXIT_OK)
-		add_files_in_place(table, spec, range, out);
+		add_files_in_place(table, spec, range, known_outputs, out);
 	return code;
 }
 
@@ -335,12 +286,14 @@ struct result_origin sweep_inputs_of_row(const struct sweep_inputs *inputs, uint
 {
 	return (struct result_origin){.shared = inputs->shared,
 				      .own = number_at(&inputs->own, position),
+				      .named = number_at(&inputs->named, position),
 				      .file_times = number_at(&inputs->file_times, position)};
 }
 
 void sweep_inputs_fini(struct sweep_inputs *inputs)
 {
 	buffer_fini(&inputs->own);
+	buffer_fini(&inputs->named);
 	buffer_fini(&inputs->file_times);
 }
 

@@ -7,16 +7,18 @@
 
 /* Starts zeroed. */
 struct sweep_inputs {
-	uint64_t shared;
+	uint64_t shared, outputs;
 	struct origin_coverage coverage;
-	/* 64 bits for each selected row, or one value for all. Either may be empty. */
-	struct buffer own, file_times;
+	/* 64 bits for each selected row, or one value for all. Each may be empty. */
+	struct buffer own, named, file_times;
 };
 
-/* `range` has the selected rows. Only entries without `shared` need the file times. */
+/* `range` has the selected rows. Only entries without `shared` need the file times.
+ * `known_outputs` is NULL before the first run of the command (named_files.h). */
 int sweep_inputs_read(const struct command_line *line, const struct submission *submission,
 		      const struct job_spec *spec, const struct job_array *range,
-		      bool needs_file_times, struct sweep_inputs *out);
+		      bool needs_file_times, const uint64_t *known_outputs,
+		      struct sweep_inputs *out);
 /* For the selected row at this position, from 0. It has no `command`. */
 struct result_origin sweep_inputs_of_row(const struct sweep_inputs *inputs, uint32_t position);
 void sweep_inputs_fini(struct sweep_inputs *inputs);

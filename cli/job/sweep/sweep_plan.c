@@ -287,6 +287,7 @@ static void keep_row(struct planner *p, struct results_entry *entry, const struc
 		     enum origin_match match)
 {
 	p->plan->kept_count++;
+	entry->origin.named = row->origin.named;
 	if (entry->lacks_path)
 		add_to_group(&p->plan->lacking, entry);
 	if (match == ORIGIN_SAME) {
@@ -327,8 +328,10 @@ static enum run_reason reason_to_run(const struct planner *p, const struct resul
 static void run_row(struct planner *p, struct results_entry *entry, struct sweep_row *row,
 		    enum run_reason reason)
 {
-	struct results_entry fresh = {
-		.index = row->index, .values = row->values, .origin.own = row->origin.own};
+	struct results_entry fresh = {.index = row->index,
+				      .values = row->values,
+				      .origin.own = row->origin.own,
+				      .origin.named = row->origin.named};
 
 	if (reason != RUN_NEW)
 		set_aside(p, entry);

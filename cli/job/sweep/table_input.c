@@ -92,6 +92,7 @@ int table_input_read(struct line_file *out, const struct table_source *source,
 	int code = EXIT_OK;
 
 	input_table_init(&table);
+	table.copied_variables = source->copied_variables;
 	if (source->path) {
 		line_file_set_path(out, source->path);
 		code = read_file(source->path, &table);

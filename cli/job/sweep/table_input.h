@@ -5,9 +5,10 @@
 
 /* At most one of the first two is set. */
 struct table_source {
-	const char *path;         /* of a table; `-` for stdin */
-	const char *file_pattern; /* see file_rows.h */
-	struct bytes lists;       /* NUL-terminated NAME=A,B,... texts */
+	const char *path;              /* of a table; `-` for stdin */
+	const char *file_pattern;      /* see file_rows.h */
+	struct bytes lists;            /* NUL-terminated NAME=A,B,... texts */
+	struct bytes copied_variables; /* see struct input_table */
 };
 
 /* Make `spec` an array over each combination of a row with a value from each list. Prints any error

@@ -14,6 +14,8 @@ struct input_table {
 	struct job_lines lines;
 	struct buffer warnings; /* a line for each */
 	struct row_storage job; /* the command and variables of the attached job */
+	/* NUL-terminated NAME=VALUE texts that the user did not write, and that stay as they are. */
+	struct bytes copied_variables;
 	char error[INPUT_TABLE_MESSAGE_MAX];
 };
 

@@ -187,7 +187,14 @@ static bool refuse_unknown(struct input_table *table, struct bytes name,
 {
 	if (is_repeated(name, columns))
 		return refuse_repeated(table, name);
+	const bool has_escape = placeholder_looks_like_name(name, columns, true);
+
 	name = input_table_excerpt(name);
+	if (!has_escape)
+		return input_table_fail(table,
+					"{%.*s} is not a column; to pass it as written, put the "
+					"command in `sh -c 'exec ...'`; the columns are%s",
+					BYTES_ARG(name), list_columns(columns).s);
 	return input_table_fail(table,
 				"{%.*s} is not a column; to pass it as written, write '\\{%.*s}'; "
 				"the columns are%s",

@@ -115,9 +115,10 @@ static struct resolved resolve(const struct rewriter *r, struct bytes text, enum
 		const uint32_t column =
 			columns_find(&r->columns, bytes_str(column_name_of(name, 0).s));
 		const bool is_column = column < r->columns.count;
+		/* {} and {1} are refused only in some commands, so a backslash stays before them. */
 		const bool needs_escape =
-			is_column || (is_plain && placeholder_looks_like_name(name, &r->columns,
-									      r->uses_column));
+			is_column ||
+			(is_plain && placeholder_looks_like_name(name, &r->columns, true));
 		const bool is_escaped = needs_escape && strip_backslash(&before);
 
 		buffer_must_append(out, before);
@@ -200,7 +201,7 @@ static bool rewrite_command(const struct rewriter *r, const struct job_spec *spe
 	const char *problem = NULL;
 	struct unpack u;
 
-	buffer_must_append(&draft.script, BYTES(JOINING_SCRIPT_START));
+	buffer_must_append(&draft.script, BYTES("exec"));
 	add_arguments(r, &r->prefix, is_for_checks, &draft);
 	add_arguments(r, is_for_checks ? &r->joined : &r->joining, is_for_checks, &draft);
 	for (uint32_t left = unpack_init_array(&u, command); left > 0; left--)
@@ -379,6 +380,14 @@ static bool join_pieces(struct rewriter *r, struct bytes references)
 	return word.len <= JOB_TEXT_MAX || input_table_fail(r->table, ERROR_JOB_TOO_LARGE);
 }
 
+static bool is_copied(const struct rewriter *r, struct bytes entry)
+{
+	for (struct bytes rest = r->table->copied_variables; rest.len > 0;)
+		if (bytes_equal(bytes_split(rest, '\0', &rest), entry))
+			return true;
+	return false;
+}
+
 static bool move_variables(struct rewriter *r, struct job_spec *spec, struct word_list *kept)
 {
 	AUTO_BUFFER text = BUFFER_INIT(SIZE_MAX);
@@ -387,6 +396,11 @@ static bool move_variables(struct rewriter *r, struct job_spec *spec, struct wor
 
 	for (uint32_t left = unpack_init_array(&u, spec->env); left > 0; left--) {
 		const struct bytes entry = unpack_text(&u, JOB_TEXT_MAX);
+
+		if (is_copied(r, entry)) {
+			add_word(kept, entry);
+			continue;
+		}
 		const struct resolved found = resolve(r, entry, ESCAPE_AS_FILLER, &text);
 
 		if (!placeholder_check_names(r->table, buffer_bytes(&text), &r->columns, true))
@@ -455,7 +469,6 @@ bool table_command_prepare(struct input_table *table, struct job_spec *spec)
 	table->job = (struct row_storage){.command = BUFFER_INIT(JOB_SIZE_MAX),
 					  .env = BUFFER_INIT(JOB_SIZE_MAX)};
 	columns_read(spec->columns, &r.columns);
-	r.uses_column = true; /* {} and {1} are no mistakes outside the command */
 	bool ok = move_directory(&r, spec) && move_variables(&r, spec, &variables);
 
 	r.uses_column = r.prefix.count > 0 || placeholder_is_in_command(spec, &r.columns);

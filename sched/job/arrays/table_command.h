@@ -12,8 +12,7 @@
 
 #include "sched/job/arrays/input_table.h"
 
-#define ENV_PROGRAM          "/usr/bin/env"
-#define JOINING_SCRIPT_START "exec"
+#define ENV_PROGRAM "/usr/bin/env"
 
 #define ERROR_DOWNLOAD_FROM_ROW_DIRECTORY                                                          \
 	"`download` cannot be combined with a column in `directory`; name the parent directory, "  \

@@ -1,0 +1,206 @@
+/* Splits commands into words, and looks each up as the job would. */
+#include "cli/job/sweep/named_files.h"
+
+#include <limits.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "cli/base/files.h"
+#include "core/base/bytes_ops.h"
+#include "core/base/text.h"
+#include "sched/job/arrays/table_command.h"
+
+#define SEPARATORS " \t\n\"'`;|&()<>=,"
+
+/* --- Words --- */
+
+static void add_word(struct named_files *files, struct bytes word, const struct columns *columns)
+{
+	const bool may_be_in_place = bytes_has_prefix(word, BYTES("/")) ||
+				     files->directory.len + files->search_path.len > 0 ||
+				     columns_appear_in(columns, word);
+
+	if (word.len == 0 || word.len >= PATH_MAX || !may_be_in_place)
+		return;
+	buffer_must_append(&files->words, word);
+	buffer_must_append(&files->words, bytes_of("", 1));
+}
+
+static size_t word_length(struct bytes text)
+{
+	size_t len = 0;
+
+	while (len < text.len && !strchr(SEPARATORS, text.data[len]))
+		len++;
+	return len;
+}
+
+/* The argument, and the words and quoted texts in it, but for the targets of `>`. */
+static void add_argument(struct named_files *files, struct bytes rest,
+			 const struct columns *columns)
+{
+	bool is_target = false;
+
+	if (word_length(rest) < rest.len)
+		add_word(files, rest, columns);
+	while (rest.len > 0) {
+		const size_t len = word_length(rest), taken = len > 0 ? len : 1;
+		const char first = (char)rest.data[0];
+
+		if (len > 0 && !is_target)
+			add_word(files, bytes_of(rest.data, len), columns);
+		rest = bytes_of(rest.data + taken, rest.len - taken);
+		if ((first == '"' || first == '\'') && !is_target) {
+			const struct bytes quoted = bytes_before(rest, (uint8_t)first);
+
+			if (quoted.len < rest.len && word_length(quoted) < quoted.len)
+				add_word(files, quoted, columns);
+		}
+		is_target = first == '>' || (is_target && strchr(" \"'", first));
+	}
+}
+
+/* A directory with a column has become an option of env (table_command.h). */
+static struct bytes find_directory(const struct job_spec *spec)
+{
+	struct bytes previous = BYTES("");
+	struct unpack u;
+
+	for (uint32_t left = unpack_init_array(&u, job_spec_step(spec, 0).command); left > 0;
+	     left--) {
+		struct bytes word = unpack_text(&u, JOB_TEXT_MAX);
+
+		if (bytes_equal(previous, BYTES(ENV_PROGRAM)) &&
+		    bytes_has_prefix(word, BYTES("--chdir=/")) &&
+		    bytes_strip_prefix(&word, BYTES("--chdir=")))
+			return word;
+		previous = word;
+	}
+	return bytes_str(spec->directory);
+}
+
+static struct bytes find_search_path(const struct job_spec *spec)
+{
+	struct unpack u;
+
+	for (uint32_t left = unpack_init_array(&u, spec->env); left > 0; left--) {
+		struct bytes entry = unpack_text(&u, JOB_TEXT_MAX);
+
+		if (bytes_strip_prefix(&entry, BYTES("PATH=")))
+			return entry;
+	}
+	return BYTES("");
+}
+
+void named_files_init(struct named_files *files, const struct job_spec *spec,
+		      const struct columns *columns, uint64_t outputs)
+{
+	const uint32_t step_count = job_spec_is_gang(spec) ? 1 : job_spec_step_count(spec);
+	struct unpack u;
+
+	*files = (struct named_files){.spec = spec,
+				      .words = BUFFER_INIT(SIZE_MAX),
+				      .directory = find_directory(spec),
+				      .search_path = find_search_path(spec),
+				      .outputs = outputs};
+	for (uint32_t i = 0; i < step_count; i++)
+		for (uint32_t left = unpack_init_array(&u, job_spec_step(spec, i).command);
+		     left > 0; left--)
+			add_argument(files, unpack_text(&u, JOB_TEXT_MAX), columns);
+	/* A script can read any column from its variable. */
+	for (uint32_t i = 0; i < columns->count; i++) {
+		char word[COLUMN_NAME_MAX + sizeof("{}")];
+
+		snprintf(word, sizeof(word), "{%.*s}", BYTES_ARG(columns->names[i]));
+		add_word(files, bytes_str(word), columns);
+	}
+}
+
+void named_files_fini(struct named_files *files)
+{
+	buffer_fini(&files->words);
+}
+
+/* --- Paths --- */
+
+static void expand(struct bytes text, const struct columns *row, char out[PATH_MAX])
+{
+	out[0] = '\0';
+	for (struct bytes before, name; placeholder_next(&text, &before, &name);) {
+		const uint32_t i = columns_find(row, name);
+		const struct bytes value =
+			i < row->count ? row->values[i] : bytes_of(name.data - 1, name.len + 2);
+
+		text_append(out, PATH_MAX, "%.*s%.*s", BYTES_ARG(before), BYTES_ARG(value));
+	}
+	text_append(out, PATH_MAX, "%.*s", BYTES_ARG(text));
+}
+
+/* Each machine has its own of these. */
+static bool is_of_system(const char *path)
+{
+	static const char *const directories[] = {"/bin/", "/usr/bin/", "/dev/", "/proc/", "/sys/"};
+
+	for (size_t i = 0; i < sizeof(directories) / sizeof(*directories); i++)
+		if (text_has_prefix(path, directories[i]))
+			return true;
+	return false;
+}
+
+static bool find_program(struct bytes search_path, const char *name, char out[PATH_MAX])
+{
+	while (search_path.len > 0 && !strchr(name, '/')) {
+		const struct bytes directory = bytes_split(search_path, ':', &search_path);
+
+		snprintf(out, PATH_MAX, "%.*s/", BYTES_ARG(directory));
+		text_append(out, PATH_MAX, "%s", name);
+		if (bytes_has_prefix(directory, BYTES("/")) && file_is_regular(out) &&
+		    access(out, X_OK) == 0)
+			return true;
+	}
+	return false;
+}
+
+/* An absolute path is in place only outside an image. */
+static bool find_file(const struct named_files *files, struct bytes word, const struct columns *row,
+		      char out[PATH_MAX])
+{
+	const bool has_image = files->spec->exec_options.image.reference[0] != '\0';
+	char name[PATH_MAX];
+
+	expand(word, row, name);
+	if (name[0] == '/') {
+		memcpy(out, name, strlen(name) + 1);
+		return !has_image && file_is_regular(out);
+	}
+	if (files->directory.len > 0) {
+		expand(files->directory, row, out);
+		text_append(out, PATH_MAX, "/%s", name);
+		if (file_is_regular(out))
+			return true;
+	}
+	return !has_image && !columns_appear_in(row, word) &&
+	       find_program(files->search_path, name, out);
+}
+
+void named_files_visit(struct named_files *files, const struct columns *row, bool of_row,
+		       named_file_visitor *visitor, void *context)
+{
+	const bool has_row_directory = columns_appear_in(row, files->directory);
+	struct bytes rest = buffer_bytes(&files->words);
+	char path[PATH_MAX];
+
+	for (uint32_t i = 0; rest.len > 0; i++) {
+		const struct bytes word = bytes_split(rest, '\0', &rest);
+		const uint64_t bit = i < NAMED_OUTPUTS_MAX ? UINT64_C(1) << i : 0;
+		const bool is_of_row =
+			columns_appear_in(row, word) || (has_row_directory && word.data[0] != '/');
+
+		if (is_of_row != of_row || (files->outputs & bit) ||
+		    !find_file(files, word, row, path) || is_of_system(path))
+			continue;
+		files->found |= bit;
+		visitor(context, path);
+	}
+}

@@ -1,0 +1,28 @@
+/* Finds the files in place that a sweep's command or a row's values name.
+ *
+ * Any word may be a path, so the words that name what the jobs write are told by having named no file
+ * before the first run. */
+#pragma once
+
+#include "sched/job/arrays/columns.h"
+
+/* A word has a bit of `outputs` by its position. Later ones are never taken for outputs. */
+#define NAMED_OUTPUTS_MAX 64u
+
+struct named_files {
+	const struct job_spec *spec;
+	struct buffer words;    /* each with a NUL after it; they may have columns */
+	struct bytes directory; /* where relative paths start, if that is in place; likewise */
+	struct bytes search_path;
+	uint64_t outputs; /* these words are passed over */
+	uint64_t found;   /* these have named a file so far */
+};
+
+typedef void named_file_visitor(void *context, const char *path);
+
+void named_files_init(struct named_files *files, const struct job_spec *spec,
+		      const struct columns *columns, uint64_t outputs);
+/* Visit the regular files that depend on the values in `row` if `of_row`, and else the others. */
+void named_files_visit(struct named_files *files, const struct columns *row, bool of_row,
+		       named_file_visitor *visitor, void *context);
+void named_files_fini(struct named_files *files);
