@@ -424,7 +424,7 @@ void keeper_effect(struct sim *s, struct host *h, const struct effect *e)
 	if (!w->keeper) {
 		struct keeper_config c = {.now_us = host_now_us(s, h) + BIRTH_US,
 					  .cgroup = "",
-					  .capabilities = EXEC_CAPS_ALWAYS | EXEC_CAPS_WITH_FILES |
+					  .capabilities = EXEC_CAPS_ALWAYS | EXEC_CAP_FILES | EXEC_CAPS_WITH_FILES |
 							  EXEC_CAP_MEMORY | EXEC_CAP_CPU};
 		w->keeper = keeper_open(&c);
 		w->life++;
