@@ -158,9 +158,10 @@ static const struct section job_sections[] = {
 	 "--on --group --affinity --resource --reserve-cpu --exclusive --processes"},
 	{"When it starts", "--at --start-at --after --after-ok --priority --preemptible"},
 	{"Sweeps and arrays", "--each-row --each --each-file --each-line --array --max-parallel "
-			      "--max-failures --results --results-by --resume --earlier-rows"},
+			      "--results --results-by --resume --earlier-rows"},
 	{"Multi-node jobs", "--nodes --tasks-per-node --label"},
-	{"Failures", "--retries --backoff --on-lost --checkpoint --warn-before --warn-signal"},
+	{"Failures",
+	 "--retries --backoff --max-failures --on-lost --checkpoint --warn-before --warn-signal"},
 	{"With --image", "--entrypoint --mount --workdir --image-user --pull"},
 	{"Job files", "--file --set --check"},
 	{"Other options", NULL},
