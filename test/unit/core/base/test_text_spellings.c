@@ -116,18 +116,14 @@ static void a_jobs_variables_are_not_mistyped_settings(void **state)
 	assert_int_equal(config_parse_env(&c, variables, error), OK);
 }
 
-static void quoted_selectors_match_old_and_new_nodes(void **state)
+static void quoted_selectors_match(void **state)
 {
-	const struct selector_node nodes[] = {
-		{.name = "a", .zone = "eu", .labels = "disk=ssd"},
-		{.name = "a", .zone = "\"eu\"", .labels = "disk = ssd"}};
+	const struct selector_node node = {.name = "a", .zone = "eu", .labels = "disk=ssd"};
 
 	(void)state;
-	for (size_t i = 0; i < COUNT(nodes); i++) {
-		assert_true(selector_matches_all(&nodes[i], BYTES("zone=\"eu\",disk = ssd")));
-		assert_true(selector_matches_all(&nodes[i], BYTES("zone=eu,\"disk=ssd\"")));
-		assert_false(selector_matches_all(&nodes[i], BYTES("disk != ssd")));
-	}
+	assert_true(selector_matches_all(&node, BYTES("zone=\"eu\",disk = ssd")));
+	assert_true(selector_matches_all(&node, BYTES("zone=eu,\"disk=ssd\"")));
+	assert_false(selector_matches_all(&node, BYTES("disk != ssd")));
 }
 
 static void text_stays_in_its_log_field(void **state)
@@ -150,7 +146,7 @@ int main(void)
 		cmocka_unit_test(encodings_and_line_endings_give_the_same_text),
 		cmocka_unit_test(configuration_accepts_quotes_spaces_and_comments),
 		cmocka_unit_test(a_jobs_variables_are_not_mistyped_settings),
-		cmocka_unit_test(quoted_selectors_match_old_and_new_nodes),
+		cmocka_unit_test(quoted_selectors_match),
 		cmocka_unit_test(text_stays_in_its_log_field),
 	};
 

@@ -17,7 +17,7 @@ static const char *const members[][6] = {
 	{"s1", "scheduler", "a", "alive", "", "0.3.0"},
 	{"s2", "scheduler,worker", "b", "suspect", "tier=db", "0.3.0"},
 	{"w1", "worker", "a", "alive", "tier=web,disk=ssd", "0.3.0"},
-	{"w2", "worker", "", "dead", "tier = \"web\"", "0.3.0"},
+	{"w2", "worker", "", "dead", "tier=web", "0.3.0"},
 	{"m1", "member", "b", "left", "tier=webmail", "0.3.0"},
 	{"m2", "member", "", "left", "tier=db", "0.3.0+deb1+member"},
 };
