@@ -437,8 +437,8 @@ static void tags_are_unique_and_gated(void **state)
 			continue;
 		assert_true(a->tag < 64 && !(used >> a->tag & 1));
 		assert_true(a->scope == OF_JOB);
-		assert_true(a->since == 0 ||
-			    (a->since > SCHEMA_OLDEST && a->since <= SCHEMA_LATEST));
+		assert_true(a->since == 0 || a->since > SCHEMA_OLDEST);
+		assert_true(a->since <= SCHEMA_LATEST);
 		used |= UINT64_C(1) << a->tag;
 	}
 }

@@ -95,9 +95,9 @@ static void upgrade_from(struct world *w, uint32_t level)
 
 	assert_int_equal(schema_version_encode(level, &row), OK);
 	assert_int_equal(kv_put(w->kv, schema_version_key(), buffer_bytes(&row)), OK);
-	for (uint8_t i = 0; i < DIRECTORS; i++) {
+	for (int i = 0; i < DIRECTORS; i++) {
 		director_close(w->director[i]);
-		w->director[i] = world_director(w, i, 100);
+		w->director[i] = world_director(w, (uint8_t)i, 100);
 	}
 	world_lead(w, 0);
 	assert_true(schema_version_read(w->kv) >= SCHEMA_OLDEST);

@@ -13,9 +13,9 @@ static int open_old_cluster(void **state)
 
 	assert_int_equal(schema_version_encode(STORED_LEVEL, &row), OK);
 	assert_int_equal(kv_put(w->kv, schema_version_key(), buffer_bytes(&row)), OK);
-	for (uint8_t i = 0; i < DIRECTORS; i++) {
+	for (int i = 0; i < DIRECTORS; i++) {
 		director_close(w->director[i]);
-		w->director[i] = world_director(w, i, 100);
+		w->director[i] = world_director(w, (uint8_t)i, 100);
 	}
 	return 0;
 }
