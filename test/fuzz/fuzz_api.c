@@ -49,16 +49,14 @@ static void fuzz_redaction(struct bytes text)
 /* Read every column from a listing whose only column, `source`, holds `text`. */
 static void fuzz_derived_columns(const struct column_view *view, uint32_t source, const char *text)
 {
-	struct listing_cell cell = {.kind = CELL_TEXT, .text = bytes_str(text)}, item;
+	struct listing_cell cell = {.kind = CELL_TEXT, .text = bytes_str(text)};
 	const struct table table = {.names = {bytes_str(view->columns[source].name)},
 				    .column_count = 1,
 				    .row_count = 1,
 				    .cells = &cell};
 
 	for (uint32_t id = 0; id < view->count; id++)
-		for (struct listing_cell value = column_read(&table, 0, &view->columns[id]);
-		     listing_list_next(&value, &item);)
-			must(item.kind == CELL_TEXT && item.text.len <= cell.text.len);
+		must(column_read(&table, 0, &view->columns[id]).text.len <= cell.text.len);
 }
 
 static void fuzz_cells(const char *text)
