@@ -421,8 +421,11 @@ static void report_loss(void *context, const struct result_loss *loss)
 		return;
 	if (loss->kind == LOSS_UNMATCHED && d->element && !d->element->has_succeeded)
 		return;
-	snprintf(message, sizeof(message), "%s%s",
-		 loss->kind == LOSS_UNMATCHED ? "" : "warning: ", loss->message);
+	snprintf(message, sizeof(message), "%s%s%s",
+		 loss->kind == LOSS_UNMATCHED ? "" : "warning: ", loss->message,
+		 loss->kind == LOSS_KEPT_APART && d->is_array && !d->element
+			 ? "; `--results DIRECTORY` gives each element its own directory"
+			 : "");
 	text_sanitize(message, false);
 	report_message(d, message);
 	d->has_unmatched_pattern = d->has_unmatched_pattern || loss->kind == LOSS_UNMATCHED;
