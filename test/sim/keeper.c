@@ -424,8 +424,9 @@ void keeper_effect(struct sim *s, struct host *h, const struct effect *e)
 	if (!w->keeper) {
 		struct keeper_config c = {.now_us = host_now_us(s, h) + BIRTH_US,
 					  .cgroup = "",
-					  .capabilities = EXEC_CAPS_ALWAYS | EXEC_CAP_FILES | EXEC_CAPS_WITH_FILES |
-							  EXEC_CAP_MEMORY | EXEC_CAP_CPU};
+					  .capabilities = EXEC_CAPS_ALWAYS | EXEC_CAP_FILES |
+							  EXEC_CAPS_WITH_FILES | EXEC_CAP_MEMORY |
+							  EXEC_CAP_CPU};
 		w->keeper = keeper_open(&c);
 		w->life++;
 		w->wake_at = UINT64_MAX;
