@@ -24,11 +24,14 @@
 #include "core/base/err.h"
 #include "sched/state/kv.h"
 
-#define SCHEMA_INITIAL 1u /* of a state without the row */
-#define SCHEMA_OLDEST  9u /* the version that the previous release writes */
-#define SCHEMA_LATEST  9u /* the highest that this build supports */
+#define SCHEMA_INITIAL 1u  /* of a state without the row */
+#define SCHEMA_OLDEST  9u  /* the version that the previous release writes */
+#define SCHEMA_LATEST  10u /* the highest that this build supports */
 /* The first release that supports each version from SCHEMA_OLDEST on. */
-#define SCHEMA_RELEASES [SCHEMA_OLDEST] = RELEASE_OLDEST_PEER
+#define SCHEMA_RELEASES [SCHEMA_OLDEST] = RELEASE_OLDEST_PEER, [10] = "0.7.0"
+
+#define SCHEMA_OUTPUT_VERDICT 10u /* a job fails without its declared outputs; optional outputs */
+#define SCHEMA_STANDARD_INPUT 10u /* a job's standard input is streamed to it, or withheld */
 
 /* The first release that supports `version`, which is at least SCHEMA_OLDEST. */
 const char *schema_version_release(uint32_t version);
