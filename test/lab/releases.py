@@ -32,6 +32,11 @@ def latest_level(source: Path = cluster.ROOT) -> int:
     return int(re.findall(r"(?m)^#define SCHEMA_LATEST\s+(\d+)", header)[0])
 
 
+def oldest_level() -> int:
+    """The previous release's state level. An older cluster rises to it without waiting for absent voters."""
+    return int(re.findall(r"state level (\d+):", (cluster.ROOT / "test/lab/previous").read_text())[0])
+
+
 def install(witan: Path, directory: Path) -> None:
     """Like the package manager, this replaces files by renaming, so running programs keep their old version."""
     directory.mkdir(exist_ok=True)
