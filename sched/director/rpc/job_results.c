@@ -32,6 +32,8 @@ static void add_job(const struct director *d, struct results_page *page, const s
 					    worker_table_is_removed(&d->workers, source->worker);
 		source->may_have_saved = confirms && !source->succeeded && job->results.bytes > 0;
 		source->has_saved = source->may_have_saved && job_spec_step_count(&job->spec) == 1;
+		source->job_has_failed = !job_succeeded(job);
+		source->job_end_reason = job->end_reason;
 	}
 }
 

@@ -17,6 +17,9 @@ struct result_source {
 	bool worker_is_removed; /* and the director knows of no copy */
 	/* The job has saved files: certainly in this attempt, or perhaps in another step or task. */
 	bool has_saved, may_have_saved;
+	/* Of the whole job or element, which can fail although every attempt has succeeded. */
+	bool job_has_failed;
+	uint32_t job_end_reason; /* enum end_reason */
 };
 
 /* Returns their number, which is at most one for each step: copies are recorded by step.
