@@ -3,13 +3,13 @@
 
 #include <fcntl.h>
 #include <limits.h>
-#include <pthread.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "cli/client/last_start.h"
-#include "cli/client/remote.h"
+#include "cli/client/peer_check.h"
 #include "cli/format/listing_reader.h"
 #include "core/base/must.h"
 #include "core/os/clock.h"
@@ -19,31 +19,20 @@
 #include "core/proto/node_rpc.h"
 #include "net/os/data_dir.h"
 
-/* Covers one lost SYN. A node that moved starts this much later if its old address is silent. */
-#define TIMEOUT_MS 1200
-/* For an original that accepts the connection but stalls, as a VM may during a snapshot. */
-#define STALLED_TIMEOUT_MS 5000
-#define PEERS_ASKED_MAX    8u
+#define PEERS_ASKED_MAX 8u
 
 struct peer_query {
 	const struct loop_options *agent;
-	struct addr peer;
-	struct addr previous; /* the main thread tries this address */
+	struct addr peer; /* none for the query that tries `previous` */
+	struct addr previous;
 	struct addr found;
-	pthread_t thread;
-	bool started;
 };
 
 static bool has_our_id(const struct loop_options *agent, struct addr addr)
 {
 	struct remote remote;
-	enum connect_result result =
-		remote_open(&remote, agent->keyring, agent->addr, addr, TIMEOUT_MS);
 
-	if (result == CONNECT_HANDSHAKE_TIMEOUT)
-		result =
-			remote_open(&remote, agent->keyring, agent->addr, addr, STALLED_TIMEOUT_MS);
-	if (result != CONNECT_OK)
+	if (!peer_check_connect(&remote, agent->keyring, agent->addr, addr))
 		return false;
 	const bool same = id_equal(remote.channel.peer_hello.id, agent->identity->id);
 	remote_close(&remote);
@@ -53,19 +42,15 @@ static bool has_our_id(const struct loop_options *agent, struct addr addr)
 /* The RPC address of `id` in a listing of the view `all`, or the zero address. */
 static struct addr member_addr(struct bytes listing, struct id id)
 {
-	char text[ADDR_TEXT_LEN] = "";
 	AUTO_TABLE table = {0};
-	struct addr addr;
 
 	if (table_decode(listing, &table) != OK)
 		return (struct addr){0};
 	const uint32_t row = table_find_row(&table, member_columns[MEMBER_ID].name, id_text(id).s);
 
-	if (row < table.row_count)
-		table_text(&table, row, "address", text, sizeof(text));
-	if (addr_parse(text, 0, &addr) != OK)
+	if (row >= table.row_count)
 		return (struct addr){0};
-	return addr_with_port(addr, (uint16_t)(addr.port - (VIEW_ALL + 1) * VIEW_PORT_STEP));
+	return peer_check_rpc_addr(table_string(&table, row, &member_columns[MEMBER_ADDRESS]).s);
 }
 
 /* The address at which `peer` lists our id, or the zero address. */
@@ -78,53 +63,49 @@ static struct addr ask_peer(const struct loop_options *agent, struct addr peer)
 	struct addr addr = {0};
 	struct remote remote;
 
-	if (remote_open(&remote, agent->keyring, agent->addr, peer, TIMEOUT_MS) != CONNECT_OK)
+	if (remote_open(&remote, agent->keyring, agent->addr, peer, PEER_CONNECT_TIMEOUT_MS) !=
+	    CONNECT_OK)
 		return addr;
 	id_format(agent->identity->id, query.worker);
 	must_ok(members_request_encode(&(struct members_request){.view = VIEW_ALL}, &view));
 	must_ok(listing_query_encode(RPC_MEMBERS, buffer_bytes(&view), &query, &arguments));
-	if (remote_call(&remote, RPC_MEMBERS, id_none, buffer_bytes(&arguments), TIMEOUT_MS,
-			&listing) == EXIT_OK)
+	if (remote_call(&remote, RPC_MEMBERS, id_none, buffer_bytes(&arguments),
+			PEER_CONNECT_TIMEOUT_MS, &listing) == EXIT_OK)
 		addr = member_addr(buffer_bytes(&listing), agent->identity->id);
 	remote_close(&remote);
 	return addr;
 }
 
-static void *run_query(void *argument)
+static void run_query(void *argument)
 {
 	struct peer_query *query = argument;
-	const struct addr addr = ask_peer(query->agent, query->peer);
+	struct addr addr = query->previous;
 
-	if (!addr_is_none(addr) && !addr_equal(addr, query->previous) &&
-	    has_our_id(query->agent, addr))
+	if (!addr_is_none(query->peer)) {
+		addr = ask_peer(query->agent, query->peer);
+		if (addr_is_none(addr) || addr_equal(addr, query->previous))
+			return;
+	}
+	if (has_our_id(query->agent, addr))
 		query->found = addr;
-	return NULL;
 }
 
-/* The queries run in parallel, because every address is silent after a network is renumbered. */
+/* Tries the previous address, and those at which the saved peers list our id. */
 static struct addr find_original(const struct loop_options *agent, const struct last_start *last)
 {
-	const struct addr previous = last->advertised;
-	const struct saved_view *saved = &last->view;
-	const uint32_t count =
-		saved->peer_count < PEERS_ASKED_MAX ? saved->peer_count : PEERS_ASKED_MAX;
-	struct peer_query queries[PEERS_ASKED_MAX];
+	const uint32_t count = 1 + MIN(last->view.peer_count, PEERS_ASKED_MAX);
+	struct peer_query queries[1 + PEERS_ASKED_MAX];
 
 	for (uint32_t i = 0; i < count; i++) {
-		struct peer_query *query = &queries[i];
-
-		*query = (struct peer_query){
-			.agent = agent, .peer = saved->peers[i], .previous = previous};
-		query->started = pthread_create(&query->thread, NULL, run_query, query) == 0;
+		queries[i] = (struct peer_query){.agent = agent, .previous = last->advertised};
+		if (i > 0)
+			queries[i].peer = last->view.peers[i - 1];
 	}
-	struct addr found = has_our_id(agent, previous) ? previous : (struct addr){0};
-	for (uint32_t i = 0; i < count; i++) {
-		if (queries[i].started)
-			pthread_join(queries[i].thread, NULL);
-		if (addr_is_none(found))
-			found = queries[i].found;
-	}
-	return found;
+	peer_check_run_all(run_query, queries, sizeof(*queries), count);
+	for (uint32_t i = 0; i < count; i++)
+		if (!addr_is_none(queries[i].found))
+			return queries[i].found;
+	return (struct addr){0};
 }
 
 static void log_refusal(const struct loop_options *agent, struct addr original)

@@ -6,6 +6,7 @@
 
 #include "cli/client/arguments.h"
 #include "cli/client/pages.h"
+#include "cli/client/peer_check.h"
 #include "cli/doctor/internal.h"
 #include "cli/doctor/port_check.h"
 #include "cli/format/listing_reader.h"
@@ -221,9 +222,9 @@ static void add_members(struct doctor *d)
 	     row++)
 		if (row_text(listing, row, member_columns[MEMBER_STATE].name, state,
 			     sizeof(state)) &&
-		    member_text_is_live(state) && addr_parse(text, 0, &addr) == OK) {
-			addr.port = (uint16_t)(addr.port - 2 * VIEW_PORT_STEP);
-			if (!addr_equal(addr, d->advertised_addr))
+		    member_text_is_live(state)) {
+			addr = peer_check_rpc_addr(text);
+			if (!addr_is_none(addr) && !addr_equal(addr, d->advertised_addr))
 				doctor_add_candidate(d, addr);
 		}
 }
