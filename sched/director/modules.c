@@ -86,13 +86,16 @@ static const struct director_module commit_pauses_module = {
 	.deadline_us = txn_deadline_us,
 };
 
-/* The first level of a new cluster is no upgrade. */
-static void audit_upgrade(struct director *d, struct staged_upgrade upgrade)
+/* Adds what commits together with a rise of the level. A rise that the store rejects is staged again,
+ * and comes here again. The first level of a new cluster is no upgrade. */
+static void complete_upgrade(struct director *d, struct staged_upgrade upgrade)
 {
 	char text[AUDIT_TEXT_MAX];
 
 	if (!upgrade.batch || kv_count(d->map) == 0)
 		return;
+	job_numbers_migrate(d, upgrade.batch);
+	lease_history_migrate(d, upgrade.batch);
 	snprintf(text, sizeof(text), "state level %u to %u", schema_upgrade_committed(d),
 		 upgrade.version);
 	txn_audit(d, upgrade.batch, &(struct reply_target){0}, "upgrade", text);
@@ -100,7 +103,7 @@ static void audit_upgrade(struct director *d, struct staged_upgrade upgrade)
 
 static void upgrade_schema(struct director *d)
 {
-	audit_upgrade(d, schema_upgrade_turn(d));
+	complete_upgrade(d, schema_upgrade_turn(d));
 }
 
 static const struct director_module audited_upgrade_module = {.turn = upgrade_schema};
@@ -290,7 +293,7 @@ void modules_start(struct director *d)
 	for (const struct row *row = next_by_rank(NULL); row; row = next_by_rank(row))
 		if (row->module->start)
 			row->module->start(d);
-	audit_upgrade(d, upgrade);
+	complete_upgrade(d, upgrade);
 }
 
 void modules_stop(struct director *d)

@@ -27,7 +27,6 @@ static struct job_numbering load_numbering(const struct director *d, uint32_t ra
 	return numbering;
 }
 
-/* The record commits together with the first rise of the level, so the level is still the stored one. */
 static void job_numbers_start(struct director *d)
 {
 	struct job_numbers_state *state = d->job_numbers;
@@ -39,7 +38,12 @@ static void job_numbers_start(struct director *d)
 		return;
 	state->numbering = load_numbering(d, 0);
 	state->numbering.old_rules_end = state->numbering.next;
-	job_numbers_stage(d, pending_batches_current(&d->batches));
+}
+
+void job_numbers_migrate(struct director *d, struct pending_batch *batch)
+{
+	if (old_slurm_level_had_old_rules(schema_version_read(d->map)))
+		job_numbers_stage(d, batch);
 }
 
 /* By a job from before the numbers, or from before they wrapped around. */

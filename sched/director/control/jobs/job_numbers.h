@@ -17,6 +17,8 @@ extern const struct director_module job_numbers_module;
 struct id job_numbers_take(struct director *d, const struct job_spec *spec, struct id id);
 /* Call with the batch of each new job. */
 void job_numbers_stage(struct director *d, struct pending_batch *batch);
+/* Call with each batch that raises the level. It records which jobs keep old rules. */
+void job_numbers_migrate(struct director *d, struct pending_batch *batch);
 
 /* Whether the counter has passed this number, so that a job may have had it. */
 bool job_numbers_is_used(const struct director *d, uint32_t number);

@@ -82,13 +82,20 @@ static void stage_record(struct director *d, struct pending_batch *batch)
 	free(record);
 }
 
+static bool level_has_record(const struct director *d)
+{
+	return schema_version_read(d->map) >= FIRST_LEVEL_WITH_RECORD;
+}
+
 static void lease_history_start(struct director *d)
 {
-	const bool is_recorded = schema_version_read(d->map) >= FIRST_LEVEL_WITH_RECORD;
+	load_record(d, level_has_record(d));
+}
 
-	load_record(d, is_recorded);
-	if (!is_recorded && d->workers.groups[0]->active_jobs > 0)
-		stage_record(d, pending_batches_current(&d->batches));
+void lease_history_migrate(struct director *d, struct pending_batch *batch)
+{
+	if (!level_has_record(d) && d->workers.groups[0]->active_jobs > 0)
+		stage_record(d, batch);
 }
 
 static bool has_held_lease(const struct director *d, const struct worker_entry *worker)

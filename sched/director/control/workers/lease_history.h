@@ -12,11 +12,14 @@
 
 #include "sched/director/control/module.h"
 #include "sched/director/model/job_index.h"
+#include "sched/director/model/pending_batch.h"
 
 #define SERVED_INTERVAL_US (60 * SECOND_US)
 
 extern const struct director_module lease_history_module;
 
+/* Call with each batch that raises the level. It writes the record if older state lacks it. */
+void lease_history_migrate(struct director *d, struct pending_batch *batch);
 void lease_history_note_grant(struct director *d, struct worker_entry *worker);
 /* By the wall clock, or UINT64_MAX if it is unknown. It may be in the future. */
 uint64_t lease_history_end_us(const struct director *d, const struct job_entry *entry);

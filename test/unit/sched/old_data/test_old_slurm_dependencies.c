@@ -89,7 +89,7 @@ static void store_from_old_client(struct world *w, const struct pipeline *p)
 }
 
 /* Stop all directors, and start new ones on the state as a release of `level` has left it. */
-static void upgrade_from(struct world *w, uint32_t level)
+static void restart_at(struct world *w, uint32_t level)
 {
 	AUTO_BUFFER row = BUFFER_INIT(16);
 
@@ -100,6 +100,11 @@ static void upgrade_from(struct world *w, uint32_t level)
 		w->director[i] = world_director(w, (uint8_t)i, 100);
 	}
 	world_lead(w, 0);
+}
+
+static void upgrade_from(struct world *w, uint32_t level)
+{
+	restart_at(w, level);
 	assert_true(schema_version_read(w->kv) >= SCHEMA_OLDEST);
 }
 
@@ -168,6 +173,22 @@ static void old_rules_outlast_new_jobs_and_directors(void **state)
 	run_pipeline(w, &p, true);
 }
 
+static void old_rules_outlast_a_rejected_rise(void **state)
+{
+	struct world *w = empty_world(state);
+	const struct pipeline p = queue_pipeline(w);
+
+	store_from_old_client(w, &p);
+	w->store = STORE_FULL;
+	restart_at(w, LEVEL_0_4);
+	assert_int_equal(schema_version_read(w->kv), LEVEL_0_4);
+	w->store = STORE_GOOD;
+	advance(w, 2 * SECOND);
+	assert_true(schema_version_read(w->kv) >= SCHEMA_OLDEST);
+	world_fail_over(w);
+	run_pipeline(w, &p, true);
+}
+
 static void jobs_from_a_later_level_have_todays_rules(void **state)
 {
 	struct world *w = empty_world(state);
@@ -202,6 +223,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		trace_test(stored_jobs_keep_the_old_rules),
 		trace_test(old_rules_outlast_new_jobs_and_directors),
+		trace_test(old_rules_outlast_a_rejected_rise),
 		trace_test(jobs_from_a_later_level_have_todays_rules),
 		trace_test(jobs_from_a_later_client_have_todays_rules),
 		trace_test(old_client_is_refused),

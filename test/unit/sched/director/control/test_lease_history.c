@@ -55,15 +55,40 @@ static void work_before_a_power_cut_is_charged(void **state)
 			2 * HOUR_US + SERVED_INTERVAL_US + 2 * LEASE_US);
 }
 
-static void work_from_before_the_level_rose_is_charged(void **state)
+static void store_level_without_record(struct world *w)
 {
-	struct world *w = world_with_running_job(state, "w1", restartable);
 	AUTO_BUFFER level = BUFFER_INIT(16);
 
-	advance(w, HOUR_US);
 	kv_delete(w->kv, state_key_prefix(STATE_SERVED));
 	assert_int_equal(schema_version_encode(8, &level), OK);
 	assert_int_equal(kv_put(w->kv, schema_version_key(), buffer_bytes(&level)), OK);
+}
+
+static void work_from_before_the_level_rose_is_charged(void **state)
+{
+	struct world *w = world_with_running_job(state, "w1", restartable);
+
+	advance(w, HOUR_US);
+	store_level_without_record(w);
+	cut_power(w, MINUTE_US);
+	assert_in_range(charged_us(w), HOUR_US, HOUR_US + MINUTE_US + 3 * LEASE_US);
+}
+
+static void work_from_before_a_rejected_rise_is_charged(void **state)
+{
+	struct world *w = world_with_running_job(state, "w1", restartable);
+
+	advance(w, HOUR_US);
+	disconnect(w, "w1");
+	store_level_without_record(w);
+	director_close(w->director[1]);
+	w->director[1] = world_director(w, 1, 100);
+	w->store = STORE_FULL;
+	world_lead(w, 1);
+	assert_int_equal(schema_version_read(w->kv), 8);
+	w->store = STORE_GOOD;
+	advance(w, 2 * SECOND);
+	assert_true(schema_version_read(w->kv) >= SCHEMA_OLDEST);
 	cut_power(w, MINUTE_US);
 	assert_in_range(charged_us(w), HOUR_US, HOUR_US + MINUTE_US + 3 * LEASE_US);
 }
@@ -206,6 +231,7 @@ int main(void)
 		trace_test(power_cut_is_not_charged),
 		trace_test(work_before_a_power_cut_is_charged),
 		trace_test(work_from_before_the_level_rose_is_charged),
+		trace_test(work_from_before_a_rejected_rise_is_charged),
 		trace_test(held_job_is_not_charged_while_its_worker_is_off),
 		trace_test(next_director_knows_which_worker_was_off),
 		trace_test(unacknowledged_attempt_is_charged_while_it_gets_leases),
