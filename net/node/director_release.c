@@ -70,12 +70,15 @@ void director_release_note_batch(struct node *n, const struct notification *noti
 	n->director_release.applied_epoch = notification->batch.epoch;
 }
 
-/* A replica that is still catching up has applied nothing of the leader's epoch. */
+/* A node that has no replica, or is still catching up, has applied nothing of the leader's epoch. */
+static bool has_current_replica(const struct node *n)
+{
+	return !id_is_none(n->lifecycle.leader) &&
+	       epoch_cmp(n->director_release.applied_epoch, n->lifecycle.epoch) == 0;
+}
+
 static bool follows_earlier_release(struct node *n)
 {
-	if (id_is_none(n->lifecycle.leader) ||
-	    epoch_cmp(n->director_release.applied_epoch, n->lifecycle.epoch) != 0)
-		return false;
 	const struct node_info *leader = find_live(n, n->lifecycle.leader);
 
 	return leader && strverscmp(leader->version, WITAN_VERSION) < 0;
@@ -87,6 +90,10 @@ void director_release_turn(struct node *n)
 
 	if (state->has_supported_level || n->lifecycle.state != LIFECYCLE_RUNNING)
 		return;
+	if (!has_current_replica(n)) {
+		state->low_since_us = 0;
+		return;
+	}
 	const uint32_t level = schema_version_read(store_map(n->store));
 
 	state->has_supported_level = level >= SCHEMA_OLDEST;
