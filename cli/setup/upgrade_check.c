@@ -12,6 +12,7 @@
 #include "cli/client/peer_check.h"
 #include "cli/format/listing_reader.h"
 #include "core/base/must.h"
+#include "core/proto/listing_query.h"
 #include "core/proto/node_columns.h"
 #include "core/proto/node_rpc.h"
 #include "core/proto/release.h"
@@ -85,20 +86,36 @@ static void count_member(struct census *census, const struct table *members, uin
 		census->upgraded_scheduler = addr;
 }
 
-static void take_census(void *argument)
+/* Counts the page at the cursor, and moves that on. It is empty after the last page. */
+static bool count_page(struct census *census, struct listing_query *page)
 {
-	struct census *census = argument;
 	AUTO_BUFFER view = BUFFER_INIT(NODE_RPC_SMALL_MAX);
+	AUTO_BUFFER arguments = BUFFER_INIT(NODE_RPC_SMALL_MAX + LISTING_QUERY_MAX);
 	AUTO_BUFFER listing = BUFFER_INIT(FRAME_MAX);
 	AUTO_TABLE members = {0};
 
 	must_ok(members_request_encode(&(struct members_request){.view = VIEW_ALL}, &view));
-	if (!ask(census->query, census->peer, RPC_MEMBERS, buffer_bytes(&view), &listing) ||
+	must_ok(listing_query_encode(RPC_MEMBERS, buffer_bytes(&view), page, &arguments));
+	if (!ask(census->query, census->peer, RPC_MEMBERS, buffer_bytes(&arguments), &listing) ||
 	    table_decode(buffer_bytes(&listing), &members) != OK)
-		return;
-	census->is_answered = true;
+		return false;
 	for (uint32_t row = 0; row < members.row_count; row++)
 		count_member(census, &members, row);
+	snprintf(page->cursor, sizeof(page->cursor), "%.*s", BYTES_ARG(members.next));
+	return true;
+}
+
+/* The members of a large cluster do not fit in one response. */
+static void take_census(void *argument)
+{
+	struct census *census = argument;
+	struct listing_query page = {0};
+
+	for (uint32_t i = 0; i < MEMBERS_MAX && count_page(census, &page); i++) {
+		census->is_answered = true;
+		if (!page.cursor[0])
+			break;
+	}
 }
 
 /* --- Asking a scheduler for the level --- */
