@@ -138,19 +138,22 @@ def history_problems(root: Path) -> list[str]:
     """Finds a first line that was replaced, and a change under a step that was written for something earlier."""
     first_hashes: dict[str, str] = {}
     added_by: dict[tuple[str, str, str], str] = {}
-    for commit in git(root, "log", "--reverse", "--topo-order", "--format=%h", "--", LIST).split():
+    for commit in git(root, "log", "--reverse", "--topo-order", "--format=%H", "--", LIST).split():
         for name, lines in parse_list(text_at(root, commit, LIST)).items():
             first_hashes.setdefault(name, lines[0].hash)
             for line in lines:
                 added_by.setdefault((name, line.hash, line.version), commit)
 
+    # The oldest commit of a shallow clone seems to add every line that it has.
+    oldest = git(root, "rev-list", "--max-parents=0", "HEAD").split()
     files = read_list(root)
     problems = [f"{name} was frozen as {first}, so that must stay its first line in {LIST}"
                 for name, first in first_hashes.items() if name not in files or files[name][0].hash != first]
     for name, lines in files.items():
         commits = [added_by.get((name, line.hash, line.version), "") for line in lines]
         for count in range(2, len(lines) + 1):
-            problems += dating_problems(root, lines[:count], commits[:count])
+            if commits[count - 1] not in oldest:
+                problems += dating_problems(root, lines[:count], commits[:count])
     return problems
 
 

@@ -210,6 +210,15 @@ class Gate(unittest.TestCase):
         self.commit()
         self.expect_pass()
 
+    def test_shallow_clone_passes_after_the_release(self):
+        self.edit()
+        self.change_with_step()
+        self.commit()
+        self.write_changelog({"3.0": "", "2.0": STEP, "1.0": ""})
+        self.commit()
+        self.git("clone", "--quiet", "--depth=1", self.root.as_uri(), "shallow")
+        self.assertEqual(gate.check(self.root / "shallow"), [])
+
     def test_each_past_release_needs_fixtures(self):
         self.write_changelog({"4.0": "", "3.0": "", "2.0": "", "1.0": ""})
         self.expect_problem("release 3.0 has no fixtures")
