@@ -184,8 +184,11 @@ struct event {
 			uint64_t peak_memory; /* bytes */
 			bool oom_killed; /* one of its processes was killed for lack of memory */
 			bool is_short_of_memory; /* that was the worker's, and not the job's limit */
-			bool setup_failed;       /* see END_MARK_SETUP_FAILED */
-			bool awaits_packer;      /* an EVENT_SPAWNED for its slot follows */
+			bool setup_failed;       /* see START_FAULT_SETUP */
+			bool has_timed_out;      /* see COMMAND_TIMED_OUT */
+			uint64_t missing_outputs; /* with the next: a struct output_gaps */
+			bool has_incomplete_outputs;
+			bool awaits_packer; /* an EVENT_SPAWNED for its slot follows */
 			/* Where its result files stay, because they could not be packed; or NULL. */
 			const char *unpacked_directory;
 			bool clean;         /* it wrote nothing, and its directory was recycled */

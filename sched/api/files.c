@@ -117,7 +117,8 @@ CODEC(results_page,
       FIELDS_OPTIONAL(FIELD_U64(age_us)),
       FIELDS_IF_SET(FIELD_U32(not_run)),
       FIELDS_IF_SET(FIELD_U64(receipt)),
-      FIELDS_IF_SET(FIELD_U32(released)));
+      FIELDS_IF_SET(FIELD_U32(released)),
+      FIELDS_IF_SET(FIELD_U32(optional_count)));
 
 CODEC(array_reader_request,
       FIELD_STR(prefix),

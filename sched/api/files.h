@@ -135,13 +135,14 @@ MUST_USE enum err results_request_decode(struct bytes body, struct results_reque
 
 struct results_page {
 	struct id job;
-	struct bytes download; /* the job's patterns; empty if it has none */
-	uint32_t cursor;       /* 0 on the last page */
-	uint32_t forgotten;    /* elements of the whole array that are lost with their records */
-	uint64_t age_us;       /* since the job was submitted */
-	uint32_t not_run;      /* elements from this page to the next */
-	uint64_t receipt;      /* for RPC_RESULTS_CONFIRM; 0 if this caller cannot confirm */
-	uint32_t released;     /* elements from this page to the next that the owner has given up */
+	struct bytes download;   /* the job's patterns; empty if it has none */
+	uint32_t optional_count; /* see job_files_required() */
+	uint32_t cursor;         /* 0 on the last page */
+	uint32_t forgotten;      /* elements of the whole array that are lost with their records */
+	uint64_t age_us;         /* since the job was submitted */
+	uint32_t not_run;        /* elements from this page to the next */
+	uint64_t receipt;        /* for RPC_RESULTS_CONFIRM; 0 if this caller cannot confirm */
+	uint32_t released; /* elements from this page to the next that the owner has given up */
 	uint32_t count;
 	struct result_source sources[RESULT_SOURCES_MAX]; /* by index, and then by step */
 };

@@ -163,22 +163,28 @@ static bool compare_files(struct submitted_files *files, struct bytes patterns,
 }
 
 static bool write_results(struct submitted_files *files, struct earlier_results earlier,
-			  bool *complete)
+			  bool *complete, struct output_gaps *gaps)
 {
 	const struct bytes patterns = files->plan->download;
 	struct results_writer *writer = results_writer_open(FILES_RESULTS_FD);
 	struct uploaded_files uploaded;
-	const struct result_sources sources = {patterns, &uploaded, earlier, files->link_copies};
-	uint64_t changed_size = 0;
+	const struct bytes required = files->plan->required;
+	const struct result_sources sources = {patterns, &uploaded, earlier, files->link_copies,
+					       required};
+	/* A reader takes an empty list for a damaged one. */
+	const struct bytes footer_patterns = required.len > 0 ? required : BYTES(".\n");
+	struct results_summary summary;
 
 	uploaded_files_init(&uploaded);
 	const bool is_compared = compare_files(files, patterns, &uploaded);
-	bool ok = create_results(writer, &sources, &changed_size, complete);
+	bool ok = create_results(writer, &sources, &summary);
 
+	*complete = !summary.has_unreadable;
+	*gaps = summary.gaps;
 	if (!is_compared) /* no reason to discard the job's work */
 		*complete = report(
 			"the results are saved, but may include files that the job did not change");
-	if (ok && !results_writer_finish(writer, changed_size, patterns))
+	if (ok && !results_writer_finish(writer, summary.changed_size, footer_patterns))
 		ok = report("cannot save the result files: %s", strerror(errno));
 	uploaded_files_fini(&uploaded);
 	results_writer_close(writer);
@@ -230,7 +236,8 @@ static void save_checkpoint(void)
 	const struct files_plan *plan = submitted.plan;
 	struct uploaded_files uploaded;
 	const struct checkpoint_results results = {
-		.sources = {plan->download, &uploaded, submitted.earlier, submitted.link_copies},
+		.sources = {plan->download, &uploaded, submitted.earlier, submitted.link_copies,
+			    plan->required},
 		.kill_time_us = kill_time_us};
 
 	uploaded_files_init(&uploaded);
@@ -240,7 +247,7 @@ static void save_checkpoint(void)
 	uploaded_files_fini(&uploaded);
 }
 
-static enum save_outcome save_results(bool is_final)
+static enum save_outcome save_results(bool is_final, struct output_gaps *gaps)
 {
 	const int lock = lock_workdir();
 	bool complete = true;
@@ -248,11 +255,11 @@ static enum save_outcome save_results(bool is_final)
 	/* Not an empty file: after a truncation, ext4 starts to write it out when it is closed. */
 	if (lseek(FILES_RESULTS_FD, 0, SEEK_END) > 0)
 		(void)!ftruncate(FILES_RESULTS_FD, 0);
-	bool is_saved = write_results(&submitted, submitted.earlier, &complete);
+	bool is_saved = write_results(&submitted, submitted.earlier, &complete, gaps);
 
 	/* The earlier files may be damaged, or too large for the disk. */
 	if (!is_saved && submitted.earlier.file) {
-		is_saved = write_results(&submitted, (struct earlier_results){0}, &complete);
+		is_saved = write_results(&submitted, (struct earlier_results){0}, &complete, gaps);
 		if (is_saved)
 			complete = report(
 				"the results are saved without the files of earlier attempts");

@@ -126,7 +126,7 @@ static bool find_results(struct verified_file *file, struct earlier_results *ear
 		earlier->is_incomplete = true;
 	}
 	if (earlier->is_incomplete)
-		report("warning: the checkpoint lacks the result files of earlier attempts; they "
+		report("the checkpoint lacks the result files of earlier attempts; they "
 		       "could not be saved");
 	return true;
 }
@@ -191,13 +191,14 @@ static bool add_state(struct results_writer *writer, const struct checkpoint_pla
 	struct uploaded_files none;
 	const struct result_sources sources = {.patterns = buffer_bytes(&plan->patterns),
 					       .uploaded = &none};
-	bool complete = true;
+	struct results_summary summary;
 
 	uploaded_files_init(&none);
-	const bool ok = create_results(writer, &sources, size, &complete);
+	const bool ok = create_results(writer, &sources, &summary);
 
 	uploaded_files_fini(&none);
-	return ok && complete;
+	*size = summary.changed_size;
+	return ok && !summary.has_unreadable;
 }
 
 /* The results get half of the time that is left, so that syncing the file still fits. */

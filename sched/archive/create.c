@@ -38,6 +38,7 @@ struct creator {
 	/* Files may vanish or shrink, because a parallel step is still running. */
 	bool tolerate_changes;
 	bool incomplete;                       /* a result file could not be read */
+	bool has_changing_file;                /* a result file changed while it was read */
 	const struct uploaded_files *uploaded; /* NULL for an upload */
 	bool adds_unchanged;                   /* only those files; otherwise only the rest */
 	enum link_copies link_copies;
@@ -196,10 +197,9 @@ static bool add_regular(struct creator *c, const FTSENT *file, const char *name)
 	if (ok && fstat(fd, &now) == 0 &&
 	    (now.st_size != file->fts_statp->st_size ||
 	     memcmp(&now.st_mtim, &file->fts_statp->st_mtim, sizeof(now.st_mtim)) != 0)) {
+		c->has_changing_file = true;
 		if (c->tolerate_changes)
-			report("warning: %s changed while it was read; its copy may be "
-			       "inconsistent",
-			       file->fts_path);
+			report("%s changed while it was saved", file->fts_path);
 		else
 			ok = report("%s changed while it was read; try again once it is complete, "
 				    "or list it in .witanignore",
@@ -701,20 +701,29 @@ static bool add_changed_results(struct creator *c, const struct result_sources *
 }
 
 bool create_results(struct results_writer *writer, const struct result_sources *sources,
-		    uint64_t *changed_size, bool *complete)
+		    struct results_summary *out)
 {
+	struct unmatched_patterns unmatched;
 	struct creator c;
 
-	creator_init(&c, (struct tar_writer){.write = results_writer_append, .context = writer});
+	*out = (struct results_summary){0};
+	unmatched_patterns_init(&unmatched, sources->required);
+	creator_init(&c, (struct tar_writer){.write = results_writer_append,
+					     .context = writer,
+					     .unmatched = &unmatched});
 	bool ok = add_changed_results(&c, sources);
 
 	if (ok) {
-		*changed_size = c.archive.position;
+		out->changed_size = c.archive.position;
 		c.adds_unchanged = true;
 		ok = c.uploaded->count == 0 || add_results(&c, sources->patterns);
 	}
-	*complete = !c.incomplete;
-	return creator_finish(&c, ok);
+	ok = creator_finish(&c, ok);
+	out->has_unreadable = c.incomplete;
+	out->gaps.missing = unmatched_patterns_bits(&unmatched);
+	out->gaps.is_incomplete = c.has_changing_file || sources->earlier.is_incomplete;
+	unmatched_patterns_fini(&unmatched);
+	return ok;
 }
 
 bool create_changed_results(struct results_writer *writer, const struct result_sources *sources,

@@ -9,6 +9,7 @@
 #include "sched/archive/results_writer.h"
 #include "sched/archive/upload_check.h"
 #include "sched/archive/uploaded.h"
+#include "sched/proto/results/output_gaps.h"
 
 /* In a workdir that steps share: empty while the upload is being unpacked. Never archived. */
 #define UNPACK_MARKER   ".witan-upload"
@@ -31,12 +32,18 @@ struct result_sources {
 	const struct uploaded_files *uploaded;
 	struct earlier_results earlier;
 	enum link_copies link_copies;
+	struct bytes required; /* the patterns that are not optional */
 };
 
-/* Archive whatever matches the patterns. The unchanged files come last, after `changed_size` bytes.
- * Unreadable files are reported and left out, and clear `complete`. */
+struct results_summary {
+	uint64_t changed_size; /* the unchanged files come last, after so many bytes */
+	bool has_unreadable;   /* such files are reported and left out */
+	struct output_gaps gaps;
+};
+
+/* Archive whatever matches the patterns. */
 bool create_results(struct results_writer *writer, const struct result_sources *sources,
-		    uint64_t *changed_size, bool *complete);
+		    struct results_summary *out);
 /* For a checkpoint: the same without the unchanged files, and without those that match `excluded`. */
 bool create_changed_results(struct results_writer *writer, const struct result_sources *sources,
 			    struct bytes excluded);

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <sys/statfs.h>
 #include <unistd.h>
 
@@ -17,7 +18,6 @@
 #include "sched/image/id_range.h"
 #include "sched/image/joins.h"
 #include "sched/image/pull.h"
-#include "sched/os/end_mark.h"
 #include "sched/proto/exec/exec_options.h"
 #include "sched/report/report.h"
 
@@ -162,7 +162,7 @@ static void share_with_other_users(const struct image_plan *plan)
 	/* Opening /dev/stdout or a secret's /dev/fd/N checks these modes. */
 	for (int fd = 0; fd < (int)(SECRET_FIRST_FD + SECRETS_MAX); fd++)
 		if (fstatfs(fd, &fs) == 0 && fs.f_type == PIPEFS_MAGIC)
-			end_marks_change(fd, 0, 0666);
+			(void)fchmod(fd, 0666);
 		else if (fcntl(fd, F_GET_SEALS) > F_SEAL_SEAL) /* which any file on a tmpfs has */
 			(void)fchmod(fd, 0444);
 }

@@ -15,7 +15,8 @@ enum end_cause {
 	END_CAUSE_ELEMENTS, /* of an array, some failed */
 	END_CAUSE_ABORTED,
 	END_CAUSE_CANCELLED,
-	END_CAUSE_NONE, /* the job has not ended */
+	END_CAUSE_MISSING_OUTPUT, /* see sched/job/output_verdict.h */
+	END_CAUSE_NONE,           /* the job has not ended */
 };
 
 /* Clients compare these names. That of END_CAUSE_NONE is NULL. */

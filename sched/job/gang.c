@@ -125,6 +125,7 @@ static void end_attempt(struct job *job, const struct parallel_step *tasks, uint
 	for (uint32_t rank = 0; rank < job_spec_task_count(&job->spec); rank++)
 		finished_first &= tasks[rank].state == JOB_EXECUTED;
 	if (job->state == JOB_EXECUTING || finished_first) {
+		job->state = JOB_EXECUTING; /* as before a preemption */
 		job->preempted = job->requeue = false;
 		job->exit_code = job->signal = 0;
 		(void)job_advance(job, job_spec_task_count(&job->spec), "", stamp_us);

@@ -11,6 +11,7 @@
 #include "core/base/text.h"
 #include "core/proto/rpc.h"
 #include "sched/job/cause_rules.h"
+#include "sched/job/output_verdict.h"
 #include "sched/job/parallel_steps.h"
 #include "sched/job/records/attempt_history.h"
 #include "sched/proto/files/job_inputs.h"
@@ -110,12 +111,34 @@ static void end_job(struct job *job, enum job_state to, const char *reason, uint
 	set_reason(job, reason);
 }
 
-/* Every step has succeeded or was skipped. Archives the job unless it has `keep`. */
+/* Archives the job unless it has `keep`. */
 static void end_successfully(struct job *job, const char *reason, uint64_t stamp_us)
 {
 	end_job(job, JOB_EXECUTED, reason, stamp_us);
 	if (!job->spec.keep)
 		job_transition(job, JOB_DONE);
+}
+
+/* After `job skip`, the job may be waiting, or have ended already. */
+static void fail_for_missing_output(struct job *job, const char *reason, uint64_t stamp_us)
+{
+	if (job->state == JOB_PENDING || job->state == JOB_SCHEDULED)
+		job_transition(job, JOB_QUEUED);
+	if (!job_state_is_ended(job->state))
+		end_job(job, job->state == JOB_ABORTING ? JOB_ABORTED : JOB_FAILED, "", stamp_us);
+	job_set_reason(job, END_REASON_MISSING_OUTPUT, reason);
+	job->exit_code = EXIT_RUN_FAILED;
+}
+
+/* Every step has succeeded or was skipped. */
+static void end_after_last_step(struct job *job, const char *reason, uint64_t stamp_us)
+{
+	char missing[JOB_REASON_MAX];
+
+	if (output_verdict_is_whole(job, missing))
+		end_successfully(job, reason, stamp_us);
+	else
+		fail_for_missing_output(job, missing, stamp_us);
 }
 
 static void unassign(struct job *job, enum job_state to)
@@ -207,7 +230,8 @@ static struct step_result step_result_of(const struct job *job, const struct att
 				     .started_us = report->started_wall_us,
 				     .ended_us = report->ended_wall_us,
 				     .out_size = report->out_size,
-				     .err_size = report->err_size};
+				     .err_size = report->err_size,
+				     .gaps = report->gaps};
 
 	if (job->tracks_results && job->is_step_view && !job_step_has_own_placement(job, job->step))
 		result.last_attempt = job->last_attempt;
@@ -581,7 +605,7 @@ bool job_advance(struct job *job, uint32_t from_step, const char *reason, uint64
 	char label[STEP_LABEL_MAX];
 
 	if (next == job_spec_step_count(&job->spec)) {
-		end_successfully(job, reason, stamp_us);
+		end_after_last_step(job, reason, stamp_us);
 		return false;
 	}
 	job->step = next;
@@ -622,6 +646,7 @@ static bool apply_report(struct job *job, const struct attempt_report *report, u
 	job->err_size = report->err_size;
 	job->out_tail = report->out_tail;
 	job->err_tail = report->err_tail;
+	job->gaps = report->gaps;
 	job->usage.cpu_us += report->usage.cpu_us;
 	job->usage.peak_memory = MAX(job->usage.peak_memory, report->usage.peak_memory);
 	/* Keep the reason: it names the user who cancelled. */
@@ -791,7 +816,7 @@ void job_advance_idle(struct job *job, uint32_t from_step, uint64_t stamp_us)
 	}
 	job->exit_code = 0;
 	job->signal = 0;
-	end_successfully(job, "the remaining steps were skipped", stamp_us);
+	end_after_last_step(job, "the remaining steps were skipped", stamp_us);
 }
 
 const char *job_skip_check(enum step_state state, bool running)

@@ -120,7 +120,8 @@ struct job {
 	bool failed_trial; /* not stored: the attempt that has just failed tried a paused worker */
 	bool tracks_results; /* not stored: the next step result is to say what was saved */
 	bool ended_first;    /* not stored: this task's command ended before the job was stopped */
-	uint32_t last_attempt; /* in a step view: the whole job's latest attempt */
+	struct output_gaps gaps; /* not stored: of the attempt that has just ended */
+	uint32_t last_attempt;   /* in a step view: the whole job's latest attempt */
 
 	bool archived_unsuccessful;     /* JOB_DONE, but did not succeed */
 	enum job_state archived_state;  /* its state before that; see job_final_state() */

@@ -38,7 +38,7 @@ void slot_hurry_packer(struct keeper *k, struct slot *slot, bool force, enum end
 	slot_watch_deadline(k, slot);
 }
 
-/* An early start has a packer only if another process has forged its mark. */
+/* An early start has a packer only if another process has forged its status. */
 static void finish(struct keeper *k, struct slot *slot, const char *unpacked_directory,
 		   uint64_t now_us, struct outbox *outbox)
 {
@@ -73,6 +73,8 @@ void slot_packer_exited(struct keeper *k, struct slot *slot, const struct event 
 	result->ended_wall_us = max_u64(result->ended_wall_us, event->wall_us);
 	result->out_size = max_u64(result->out_size, event->exited.out_size);
 	result->err_size = max_u64(result->err_size, event->exited.err_size);
+	result->gaps.missing = event->exited.missing_outputs;
+	result->gaps.is_incomplete = event->exited.has_incomplete_outputs;
 	result->cpu_us += event->exited.cpu_us;
 	finish(k, slot, event->exited.unpacked_directory, event->now_us, outbox);
 }

@@ -73,6 +73,8 @@ void keeper_handle_exited(struct keeper *k, const struct event *event, struct ou
 		slot_set_reason(slot, END_REASON_NONE, NULL); /* nothing has been stopped */
 	if (event->exited.lost)
 		slot_set_reason_once(slot, END_REASON_WORKER_STOPPED, NULL);
+	if (event->exited.has_timed_out)
+		slot_set_reason_once(slot, END_REASON_TIMEOUT, NULL);
 	slot->result.signal = WIFSIGNALED(status) ? WTERMSIG(status) : 0;
 	slot->result.code = slot->result.signal != 0 ? CODE_SIGNALLED + slot->result.signal
 						     : WEXITSTATUS(status);
@@ -84,6 +86,8 @@ void keeper_handle_exited(struct keeper *k, const struct event *event, struct ou
 	slot->result.err_size = event->exited.err_size;
 	slot->result.file_fault = event->exited.file_fault;
 	slot->result.setup_failed = event->exited.setup_failed;
+	slot->result.gaps.missing = event->exited.missing_outputs;
+	slot->result.gaps.is_incomplete = event->exited.has_incomplete_outputs;
 	slot->result.clean = event->exited.clean;
 	slot->result.cpu_us = event->exited.cpu_us;
 	slot->result.peak_memory = event->exited.peak_memory;

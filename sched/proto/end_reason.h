@@ -46,6 +46,9 @@ enum end_reason {
 	/* Decided by the keeper. */
 	END_REASON_FILLED_DISK, /* it has taken the room that other jobs need */
 
+	/* Only of a job, whose commands have succeeded; see sched/job/output_verdict.h. */
+	END_REASON_MISSING_OUTPUT,
+
 	END_REASON_COUNT,
 };
 

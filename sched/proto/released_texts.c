@@ -20,7 +20,7 @@ static bool has_suffix(const char *text, const char *suffix)
 
 enum end_reason released_attempt_reason(enum end_reason stated, const char *text)
 {
-	if (end_reason_is_unmet_dependency(stated))
+	if (end_reason_is_unmet_dependency(stated) || stated == END_REASON_MISSING_OUTPUT)
 		return END_REASON_OTHER; /* only a job can have it */
 	if (is_known(stated))
 		return stated;

@@ -38,7 +38,8 @@
 
 static_assert(SECRET_FIRST_FD + SECRETS_MAX < HIGH_FD,
 	      "staged secrets must not overlap their target descriptors");
-static_assert(DEADLINE_NOTICE_FD == FILES_UPLOAD_FD + HELPER_DEADLINE,
+static_assert(DEADLINE_NOTICE_FD == FILES_UPLOAD_FD + HELPER_DEADLINE &&
+		      SUPERVISOR_STATUS_FD == FILES_UPLOAD_FD + HELPER_STATUS,
 	      "the helper's descriptors must be consecutive");
 
 struct launcher {
@@ -233,6 +234,26 @@ static bool create_deadline_notice(struct launch_plan *plan)
 	return plan->notice != NULL || os_error_set(&plan->error, "memfd for the deadline", "");
 }
 
+/* Whether the first program is a supervisor. A Slurm job reads its deadline, and has its own. */
+static bool starts_supervisor(const struct spawn_request *spawn)
+{
+	if (spawn->files.len > 0)
+		return true;
+	return id_is_none(spawn->session) && (spawn->is_wrapped || spawn->reads_deadline);
+}
+
+static bool create_supervisor_status(struct launch_plan *plan)
+{
+	if (!starts_supervisor(plan->spawn))
+		return true;
+	const int fd = fd_move_up(supervisor_status_create(), HIGH_FD);
+
+	plan->helper_fds[HELPER_STATUS] = fd;
+	if (fd < 0 || !status_reader_open(&plan->supervisor_status, fd, plan->inotify_fd))
+		return os_error_set(&plan->error, "memfd for the supervisor's status", "");
+	return true;
+}
+
 static bool prepare_cgroups(struct launch_plan *plan)
 {
 	const char *cgroup = plan->spawn->cgroup;
@@ -286,6 +307,10 @@ static bool open_unread_pipes(int write_fds[STREAM_COUNT])
 
 static bool prepare_resources(struct launch_plan *plan)
 {
+	/* UPGRADE_FROM(0.6.0): its launcher does not pass the status on; see sched/os/end_mark.h. */
+	const bool may_set_marks =
+		plan->spawn->launch_order.len > 0 && starts_supervisor(plan->spawn);
+
 	if (!job_dirs_prepare(plan) ||
 	    (plan->spawn->launch_order.len == 0 && !image_helper_prepare(plan)) ||
 	    !fill_environment(plan))
@@ -296,9 +321,10 @@ static bool prepare_resources(struct launch_plan *plan)
 					(const char *const[]){plan->spawn->stdout_path,
 							      plan->spawn->stderr_path},
 					plan->isolated ? geteuid() : plan->user.uid,
-					plan->inotify_fd, plan->write_fds))
+					may_set_marks ? plan->inotify_fd : -1, plan->write_fds))
 		return os_error_set(&plan->error, "create output pipes", "");
 	return create_secret_fds(plan) && create_deadline_notice(plan) &&
+	       create_supervisor_status(plan) &&
 	       files_helper_open(plan->spawn, plan->helper_fds, &plan->parts, &plan->error) &&
 	       prepare_cgroups(plan);
 }
@@ -450,7 +476,9 @@ struct launch_result launch_run(struct launch_plan *plan)
 	if (result.err == OK) {
 		result.notice = plan->notice;
 		result.parts = plan->parts;
+		result.supervisor_status = plan->supervisor_status;
 	} else {
+		status_reader_close(&plan->supervisor_status);
 		output_pump_close(&result.pump);
 		deadline_notice_close(plan->notice);
 		part_sender_close(plan->parts);
@@ -473,6 +501,7 @@ void launch_plan_reset(struct launch_plan *plan)
 	plan->write_fds[STREAM_OUT] = plan->write_fds[STREAM_ERR] = -1;
 	plan->notice = NULL;
 	plan->parts = NULL;
+	plan->supervisor_status = (struct status_reader){0};
 	plan->cgroup_fd = -1;
 	plan->image_fd = plan->image_range_fd = -1;
 	for (uint32_t i = 0; i < CONTROLLER_COUNT + 1; i++)
@@ -558,7 +587,7 @@ bool launch_prepare(struct launcher *launcher, const struct spawn_request *spawn
 	plan->controllers = launcher->controllers;
 	plan->user = *user;
 	plan->null_fd = launcher->null_fd;
-	plan->inotify_fd = spawn->files.len > 0 || spawn->is_wrapped ? launcher->inotify_fd : -1;
+	plan->inotify_fd = launcher->inotify_fd;
 	if (spawn->launch_order.len > 0)
 		plan->user.uid = geteuid(); /* the launcher hands the pipes over */
 	plan->switches_user = plan->user.uid != geteuid();
@@ -574,6 +603,7 @@ bool launch_prepare(struct launcher *launcher, const struct spawn_request *spawn
 	out->error = plan->error;
 	launch_plan_close_fds(plan);
 	output_pump_close(&plan->pump);
+	status_reader_close(&plan->supervisor_status);
 	deadline_notice_close(plan->notice);
 	part_sender_close(plan->parts);
 	return false;

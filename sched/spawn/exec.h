@@ -9,6 +9,7 @@
 #include "core/config/job_rlimits.h"
 #include "core/machine/effect.h"
 #include "sched/os/job_namespace.h"
+#include "sched/os/supervisor_status.h"
 #include "sched/spawn/output_pump.h"
 #include "sched/spawn/resource_limits.h"
 
@@ -26,7 +27,7 @@ void launcher_set_isolation(struct launcher *launcher, const struct job_namespac
 			    const char *data_dir);
 /* Required before a spawn with a launch order. Borrows `client`. */
 void launcher_set_client(struct launcher *launcher, struct launcher_client *client);
-/* Have `inotify_fd` report the marks of end_mark.h. Borrows it. */
+/* Have `inotify_fd` report the end of a supervisor's command. Borrows it. */
 void launcher_set_inotify(struct launcher *launcher, int inotify_fd);
 /* Applies to the launches that are prepared from now on. */
 void launcher_set_rlimits(struct launcher *launcher, const struct job_rlimits *configured);
@@ -50,6 +51,7 @@ struct launch_result {
 	struct output_pump pump;
 	struct deadline_notice *notice; /* likewise owned; NULL unless the job reads its deadline */
 	struct part_sender *parts;      /* likewise; NULL unless it is an early start */
+	struct status_reader supervisor_status; /* likewise */
 };
 
 /* The prepared inputs of one launch. A plan is reusable and caches its last user lookup. */

@@ -21,6 +21,7 @@ enum helper_fd {
 	HELPER_RESTORE,
 	HELPER_SAVE,
 	HELPER_DEADLINE, /* see core/os/deadline_notice.h */
+	HELPER_STATUS,   /* see sched/os/supervisor_status.h */
 	HELPER_FD_COUNT,
 };
 

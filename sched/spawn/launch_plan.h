@@ -38,7 +38,8 @@ struct launch_plan {
 	struct child_status *status;
 	struct os_error error;
 	int null_fd;
-	int inotify_fd; /* for output_pump_open() */
+	int inotify_fd; /* borrowed */
+	struct status_reader supervisor_status;
 	struct output_pump pump;
 	struct deadline_notice *notice;     /* NULL: none */
 	struct part_sender *parts;          /* likewise */

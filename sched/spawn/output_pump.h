@@ -17,6 +17,7 @@ struct output_pump {
 	const char *paths[STREAM_COUNT];                    /* borrowed */
 	int pipe_fds[STREAM_COUNT], file_fds[STREAM_COUNT]; /* -1: not open */
 	int stop_fd;
+	/* UPGRADE_FROM(0.6.0): delete these two, which serve jobs that its launcher starts. */
 	int inotify_fd; /* borrowed */
 	int mark_wd;    /* watches stdout's pipe for end_mark.h; 0 or less: none */
 	bool running;
@@ -25,7 +26,7 @@ struct output_pump {
 };
 
 /* Create the pipes. `write_fds` receives the child's ends, which the caller closes. `uid` owns the
- * pipes, so that the job can reopen them. `inotify_fd` is -1 unless the job has a supervisor. On
+ * pipes, so that the job can reopen them. `inotify_fd` is -1 unless the job may set marks. On
  * failure, returns false with errno and leaves nothing open. */
 bool output_pump_open(struct output_pump *p, const char *const paths[STREAM_COUNT], uid_t uid,
 		      int inotify_fd, int write_fds[STREAM_COUNT]);

@@ -23,6 +23,8 @@
 #include "sched/os/interpreter.h"
 #include "sched/os/loader_variables.h"
 #include "sched/os/procfs.h"
+#include "sched/os/supervisor_status.h"
+#include "sched/proto/exec/slurm_job.h"
 #include "sched/proto/results/save_failure.h"
 #include "sched/report/report.h"
 #include "sched/supervisor/descendants.h"
@@ -110,6 +112,8 @@ void command_exec(const struct job_plan *plan, struct attempt_image *image)
 
 	if (!argv)
 		_exit(EXIT_RUN_FAILED);
+	if (!image && slurm_role_of_argv((const char *const *)argv) == SLURM_ROLE_SUPERVISOR)
+		supervisor_status_pass_on();
 	command_exec_program(argv, image != NULL);
 }
 
@@ -308,7 +312,10 @@ static enum stop_cause find_cause(const struct command *c)
 	/* A crash, or a kill for its memory, may have left half a checkpoint. */
 	if (has_crashed(c))
 		return STOP_EXITED;
-	return c->warned_ms > 0 && c->status != 0 ? STOP_WARNED : STOP_EXITED;
+	if (c->warned_ms == 0)
+		return STOP_EXITED;
+	/* Many programs save their state on the signal, and exit with 0. */
+	return c->status != 0 || c->plan->files.checkpoint ? STOP_WARNED : STOP_EXITED;
 }
 
 struct command_end command_run(const struct job_plan *plan, struct attempt_image *image,

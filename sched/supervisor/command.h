@@ -7,7 +7,7 @@
 
 enum stop_cause {
 	STOP_EXITED,       /* it succeeded, failed or crashed by itself */
-	STOP_WARNED,       /* it failed after its warning, or by that signal */
+	STOP_WARNED,       /* after its warning it failed, or ended and has a checkpoint */
 	STOP_TERMINATED,   /* all of the job got SIGTERM, and is in its grace period */
 	STOP_INPUT_FAILED, /* all of the job was killed, because its input is incomplete */
 };

@@ -135,6 +135,8 @@ bool plan_take_variables(struct files_plan *files)
 	const char *text = for_job ? for_job : for_packer;
 	const char *hashes = take_variable(FILES_HASHES_VARIABLE);
 	const char *kill_after = take_variable(KILL_AFTER_VARIABLE);
+	const char *optional = take_variable(OPTIONAL_VARIABLE);
+	uint64_t optional_count = 0;
 	struct bytes rest;
 
 	if (!text || strlen(text) < 2)
@@ -151,6 +153,9 @@ bool plan_take_variables(struct files_plan *files)
 				     .is_private = take_variable(PRIVATE_VARIABLE) != NULL};
 	if (kill_after && !read_number(kill_after, &files->kill_after_ms))
 		return false;
+	if (optional && !read_number(optional, &optional_count))
+		return false;
+	files->required = job_files_required(files->download, (uint32_t)optional_count);
 	if (!hashes)
 		return report(FILES_HASHES_VARIABLE " is missing");
 	const struct bytes upload = bytes_split(bytes_str(hashes), ' ', &rest);

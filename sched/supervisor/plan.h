@@ -9,6 +9,7 @@ struct files_plan {
 	enum unpack_mode unpack;
 	bool has_stdin;
 	struct bytes download; /* patterns */
+	struct bytes required; /* those that are not optional */
 	struct blob_id upload_id, stdin_id;
 	const char *inputs;     /* the value of INPUTS_VARIABLE, or NULL */
 	const char *checkpoint; /* the value of CHECKPOINT_VARIABLE, or NULL */

@@ -11,7 +11,7 @@
 #include "core/proto/rpc.h"
 #include "sched/image/id_range.h"
 #include "sched/image/upload_overlay.h"
-#include "sched/os/end_mark.h"
+#include "sched/os/supervisor_status.h"
 #include "sched/report/report.h"
 #include "sched/supervisor/descendants.h"
 
@@ -19,6 +19,7 @@
 #define CLEANUP_LIMIT         ((struct timeval){.tv_sec = 2})
 #define STOPPED_CLEANUP_LIMIT ((struct timeval){.tv_usec = 200000})
 #define STATUS_FAILED         W_EXITCODE(EXIT_RUN_FAILED, 0)
+#define STATUS_TERMINATED     W_EXITCODE(128 + SIGTERM, 0)
 
 static volatile sig_atomic_t final_status;
 
@@ -68,15 +69,21 @@ static bool was_killed(struct command_end end)
 	return WIFSIGNALED(end.status) && WTERMSIG(end.status) == SIGKILL;
 }
 
-/* Tells the keeper whether the files have to stay. Returns whether nothing is missing. */
-static bool save_results(const struct file_steps *files, bool is_final)
+/* Tells the keeper what the archive lacks, and whether the files have to stay. Returns whether every
+ * file could be saved. */
+static bool save_results(const struct file_steps *files, bool is_final, bool are_files_whole)
 {
-	packing_mark_set(STDOUT_FILENO, PACKING_DUE);
-	const enum save_outcome outcome = files->save_results(is_final);
+	struct output_gaps gaps = {0};
 
-	if (outcome != SAVED_NOTHING || is_final)
-		packing_mark_set(STDOUT_FILENO,
-				 outcome == SAVED_NOTHING ? PACKING_FAILED : PACKING_DONE);
+	supervisor_status_set_packing(PACKING_DUE);
+	const enum save_outcome outcome = files->save_results(is_final, &gaps);
+
+	gaps.is_incomplete |= !are_files_whole || outcome != SAVED_ALL;
+	supervisor_status_set_gaps(gaps);
+	if (outcome != SAVED_NOTHING)
+		supervisor_status_set_packing(PACKING_DONE);
+	else if (is_final)
+		supervisor_status_set_packing(PACKING_FAILED);
 	return outcome == SAVED_ALL;
 }
 
@@ -90,7 +97,7 @@ static void await_descendants(const struct job_plan *plan, const struct file_ste
 	if (was_ended_by_warning(end))
 		descendants_signal(plan->warn_signal);
 	if (files && plan->files.download.len > 0) /* in case one of them stays until SIGKILL */
-		(void)save_results(files, false);
+		(void)save_results(files, false, false);
 	while (wait(NULL) > 0)
 		continue;
 }
@@ -106,7 +113,7 @@ static _Noreturn void pack_after_kill(const struct job_plan *plan, const struct 
 	if (plan->image.overlays_upload)
 		upload_overlay_enter_changes();
 	files->allow_deletion(NULL);
-	_exit(files->resume(plan) && save_results(files, true) ? EXIT_OK : EXIT_RUN_FAILED);
+	_exit(files->resume(plan) && save_results(files, true, false) ? EXIT_OK : EXIT_RUN_FAILED);
 }
 
 /* Returns the wait status to end with. */
@@ -114,6 +121,7 @@ static int finish(const struct job_plan *plan, const struct file_steps *files,
 		  struct attempt_image *image, struct command_end end)
 {
 	const bool saves_checkpoint = plan->files.checkpoint && end.cause != STOP_EXITED;
+	bool are_files_whole = true;
 
 	if (end.cause == STOP_WARNED)
 		command_expect_checkpoint(plan);
@@ -122,7 +130,8 @@ static int finish(const struct job_plan *plan, const struct file_steps *files,
 	if (saves_checkpoint || end.cause == STOP_TERMINATED || was_ended_by_warning(end))
 		await_descendants(plan, files, end);
 	if (end.cause == STOP_EXITED && files && plan->files.download.len > 0)
-		writers_await(plan->files.download, files->list_results, plan->files.kill_after_ms);
+		are_files_whole = writers_await(plan->files.download, files->list_results,
+						plan->files.kill_after_ms);
 	/* The keeper would kill them next, but they must not see their root disappear. */
 	if (plan->image.reference || plan->image.overlays_upload)
 		descendants_kill();
@@ -133,10 +142,13 @@ static int finish(const struct job_plan *plan, const struct file_steps *files,
 		report("no checkpoint was saved, because the command was killed");
 	else if (saves_checkpoint)
 		files->save_checkpoint();
-	const bool has_all_results = plan->files.download.len == 0 || save_results(files, true);
+	const bool has_all_results =
+		plan->files.download.len == 0 || save_results(files, true, are_files_whole);
 
 	if (WIFSIGNALED(end.status) && WTERMSIG(end.status) == FILES_DAMAGE_SIGNAL)
 		return W_EXITCODE(128 + FILES_DAMAGE_SIGNAL, 0);
+	if (end.status == 0 && end.cause == STOP_WARNED)
+		return STATUS_TERMINATED;
 	return end.status == 0 && !has_all_results ? STATUS_FAILED : end.status;
 }
 
@@ -148,6 +160,7 @@ void supervise(const struct job_plan *plan, const struct file_steps *files)
 	const bool is_resumed =
 		files && plan->files.checkpoint && fcntl(FILES_RESTORE_FD, F_GETFD) >= 0;
 
+	supervisor_status_attach();
 	if (files && plan->files.only_packs)
 		pack_after_kill(plan, files);
 	report_hints_init();
@@ -158,8 +171,8 @@ void supervise(const struct job_plan *plan, const struct file_steps *files)
 		const bool lacks_room = report_has_seen_full_disk();
 
 		if (is_damaged || lacks_room)
-			end_mark_set(STDOUT_FILENO,
-				     lacks_room ? END_MARK_NO_ROOM : END_MARK_DAMAGED_FILES);
+			supervisor_status_set_fault(lacks_room ? START_FAULT_NO_ROOM
+							       : START_FAULT_DAMAGED_FILES);
 		exit_like(is_damaged || lacks_room ? W_EXITCODE(0, FILES_DAMAGE_SIGNAL)
 						   : STATUS_FAILED);
 	}
@@ -172,14 +185,16 @@ void supervise(const struct job_plan *plan, const struct file_steps *files)
 	}
 	prctl(PR_SET_NAME, "witan-job");
 	if (files && plan->files.download.len > 0 && !is_resumed)
-		packing_mark_set(STDOUT_FILENO, PACKING_DUE);
+		supervisor_status_set_packing(PACKING_DUE);
 	if (image || !plan->image.reference)
 		end = command_run(plan, image,
 				  files && plan->files.has_stdin ? files->read_stdin : NULL);
 	if (end.cause == STOP_EXITED)
-		end_mark_set(STDOUT_FILENO, END_MARK_COMMAND_ENDED);
+		supervisor_status_set_progress(COMMAND_ENDED);
+	if (end.cause == STOP_WARNED && plan->files.checkpoint)
+		supervisor_status_set_progress(COMMAND_TIMED_OUT);
 	if (end.cause == STOP_INPUT_FAILED) /* what it has made of half its input is no result */
-		packing_mark_set(STDOUT_FILENO, PACKING_DONE);
+		supervisor_status_set_packing(PACKING_DONE);
 	if (image)
 		attempt_image_refuse_joins(image);
 	else

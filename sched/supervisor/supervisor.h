@@ -1,6 +1,7 @@
 /* The parent of a job's command, with the job's user and limits. See README.md. */
 #pragma once
 
+#include "sched/proto/results/output_gaps.h"
 #include "sched/supervisor/command.h"
 #include "sched/supervisor/writers.h"
 
@@ -18,7 +19,7 @@ struct file_steps {
 	result_lister *list_results;
 	void (*save_checkpoint)(void);
 	/* Replaces what an earlier call saved. */
-	enum save_outcome (*save_results)(bool is_final);
+	enum save_outcome (*save_results)(bool is_final, struct output_gaps *gaps);
 	/* For a fresh packer, in place of `prepare`. Returns false if the results cannot fit. */
 	bool (*resume)(const struct job_plan *plan);
 };

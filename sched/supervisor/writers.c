@@ -42,6 +42,7 @@ struct open_file {
 };
 
 struct scan {
+	bool has_killed_writer;
 	struct descendant *processes;
 	size_t count, capacity;
 	struct open_file *files; /* the regular ones that are open for writing */
@@ -193,10 +194,11 @@ static void end_tree(struct scan *scan, pid_t root, int status)
 		if (process->root != root || !process->is_writing)
 			continue;
 		process->is_writing = false;
-		if (WIFSIGNALED(status))
-			report("warning: %s (pid %d) was killed by signal %d, so its results may "
-			       "be incomplete",
-			       process->name, (int)process->pid, WTERMSIG(status));
+		if (!WIFSIGNALED(status))
+			continue;
+		scan->has_killed_writer = true;
+		report("%s (pid %d) was killed by signal %d while it was writing a result",
+		       process->name, (int)process->pid, WTERMSIG(status));
 	}
 }
 
@@ -235,8 +237,9 @@ static void name_remaining(const struct scan *scan)
 		if (count > NAMED_MAX)
 			continue;
 		if (process->is_writing)
-			report("warning: %s (pid %d) is still writing after kill_after, so the "
-			       "results may be incomplete; end or wait for it in the job",
+			report("%s (pid %d) is still writing a result after kill_after; end or "
+			       "wait "
+			       "for it in the job",
 			       process->name, (int)process->pid);
 		else
 			report("warning: %s (pid %d) is still running, and what it writes later is "
@@ -247,19 +250,23 @@ static void name_remaining(const struct scan *scan)
 		report("warning: %u more processes are still running", count - NAMED_MAX);
 }
 
-void writers_await(struct bytes patterns, result_lister *list_results, uint64_t wait_ms)
+bool writers_await(struct bytes patterns, result_lister *list_results, uint64_t wait_ms)
 {
 	const uint64_t deadline_us = clock_now_us() + wait_ms * 1000;
-	bool has_time = true;
+	bool has_time = true, has_killed_writer = false;
 	struct scan scan;
 
 	await_starts(deadline_us);
 	scan_init(&scan, patterns, list_results);
 	while (has_time && has_writer(&scan)) {
 		has_time = await_trees(&scan, deadline_us);
+		has_killed_writer |= scan.has_killed_writer;
 		scan_fini(&scan);
 		scan_init(&scan, patterns, list_results); /* a tree's root can leave orphans */
 	}
+	const bool is_whole = !has_killed_writer && !has_writer(&scan);
+
 	name_remaining(&scan);
 	scan_fini(&scan);
+	return is_whole;
 }

@@ -1,6 +1,7 @@
 /* Waits for the processes that have outlasted the command, and are still writing its results. */
 #pragma once
 
+#include <stdbool.h>
 #include <sys/stat.h>
 
 #include "core/base/bytes.h"
@@ -9,6 +10,6 @@ typedef void result_visitor(void *context, const struct stat *st);
 /* Passes each file that matches the download patterns to `visitor`. */
 typedef void result_lister(struct bytes patterns, result_visitor *visitor, void *context);
 
-/* Returns when no descendant is writing, or after `wait_ms`. Warns of those that may have had more to
- * write. This process must be a subreaper that blocks SIGCHLD. */
-void writers_await(struct bytes patterns, result_lister *list_results, uint64_t wait_ms);
+/* Waits until no descendant is writing, for at most `wait_ms`. Returns false, after naming it, if one
+ * was killed or is still writing. This process must be a subreaper that blocks SIGCHLD. */
+bool writers_await(struct bytes patterns, result_lister *list_results, uint64_t wait_ms);

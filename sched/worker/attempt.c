@@ -56,6 +56,7 @@ void attempt_send_report(struct worker *w, const struct spool_entry *entry, stru
 					.err_size = entry->err_size,
 					.usage = entry->usage,
 					.save_failure = entry->save_failure,
+					.gaps = entry->gaps,
 					.command_ended = entry->state == SPOOL_SAVING};
 
 	if (!w->session.attached || !worker_epoch_is_synced(w) || entry->state == SPOOL_WRITING)

@@ -10,7 +10,7 @@
 #include "sched/proto/files/job_inputs.h"
 #include "sched/worker/device_env.h"
 
-#define WORKER_ENV_MAX (20u + SECRETS_MAX) /* variables that the worker adds */
+#define WORKER_ENV_MAX (21u + SECRETS_MAX) /* variables that the worker adds */
 
 /* Reserved, but passed on for the supervisor that acts on it and removes it. */
 static bool is_for_supervisor(const struct exec_options *options, struct bytes entry)
@@ -158,6 +158,8 @@ void job_environment_build(const struct job_host *host, const struct assignment 
 		env_add(&added, PRIVATE_VARIABLE "=1");
 	if (assignment->options.files.download.len > 0 && assignment->directory[0] != '\0')
 		env_add(&added, LASTING_VARIABLE "=1");
+	if (assignment->options.files.download.len > 0 && assignment->optional_downloads > 0)
+		env_add(&added, OPTIONAL_VARIABLE "=%u", assignment->optional_downloads);
 	if (!assignment->options.image.reference[0]) { /* an image has its own defaults */
 		env_add_default(&added, assignment, "PATH=", host->path);
 		if (assignment->user[0] ==

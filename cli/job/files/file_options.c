@@ -146,7 +146,7 @@ static int refuse_for_service(const struct command_line *line)
 		return fail(EXIT_USAGE, "--input cannot be used with a service; give its job file "
 					"a parameter, as in `input = ${job}`");
 	if (option_is_set(line, "--upload") || option_is_set(line, "--download") ||
-	    option_is_set(line, "--stdin"))
+	    option_is_set(line, "--download-optional") || option_is_set(line, "--stdin"))
 		return fail(EXIT_USAGE, "--upload, --download and --stdin cannot be used with a "
 					"service; use `upload` and `download` in its job file");
 	if (option_is_set(line, "--reread"))
@@ -181,6 +181,8 @@ int file_options_add_paths(const struct command_line *line, const struct job_fil
 
 	if (code == EXIT_OK)
 		code = add_paths(line, "download", &builder);
+	if (code == EXIT_OK)
+		code = add_paths(line, "download_optional", &builder);
 	if (code == EXIT_OK)
 		code = add_paths(line, "input", &builder);
 	if (code == EXIT_OK && job_builder_finish(&builder) != OK)

@@ -27,6 +27,12 @@
 			"fetch` copy to the current directory. It may have a column's {NAME}",     \
 		.max_count = UNLIMITED                                                             \
 	}
+#define DOWNLOAD_OPTIONAL_OPTION                                                                   \
+	{                                                                                          \
+		.name = "--download-optional", .value = "PATH",                                    \
+		.help = "The same, but the job succeeds even if it leaves no such file",           \
+		.max_count = UNLIMITED                                                             \
+	}
 #define INPUT_OPTION                                                                               \
 	{                                                                                          \
 		.name = "--input", .alias = "--results-of", .value = "ID[:PATH]",                  \

@@ -203,6 +203,7 @@ const struct command_option submit_options[] = {
 	UPLOAD_OPTION,
 	REREAD_OPTION,
 	DOWNLOAD_OPTION,
+	DOWNLOAD_OPTIONAL_OPTION,
 	INPUT_OPTION,
 	STDIN_OPTION,
 	{.name = "--file",

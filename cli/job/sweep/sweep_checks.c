@@ -30,11 +30,11 @@ static int check_option(const struct command_line *line, const struct option_use
 			    "use `--each NAME=A,B` for combinations",
 			    name, use->value);
 	if (!strcmp(name, "--directory") && row_path_has_column(columns, bytes_str(use->value)) &&
-	    option_is_set(line, "--download"))
+	    (option_is_set(line, "--download") || option_is_set(line, "--download-optional")))
 		return fail(EXIT_USAGE, ERROR_DOWNLOAD_FROM_ROW_DIRECTORY);
 	if (!has_column || text_has_prefix(name, "--each") || !strcmp(name, "--upload") ||
-	    !strcmp(name, "--download") || !strcmp(name, "--env") || !strcmp(name, "--directory") ||
-	    !strcmp(name, "--set"))
+	    text_has_prefix(name, "--download") || !strcmp(name, "--env") ||
+	    !strcmp(name, "--directory") || !strcmp(name, "--set"))
 		return EXIT_OK;
 	return fail(EXIT_USAGE,
 		    "a column is replaced in the command, --upload, --download, --env and "

@@ -54,11 +54,14 @@ class Client:
 
     def submit(self, command: str | Sequence[str] | None = None, *,
                upload: files.PathName | Iterable[files.PathName] = (), download: str | Iterable[str] = (),
+               download_optional: str | Iterable[str] = (),
                stdin: bytes | str = b"", cpu: float | None = None, memory: int | str | None = None,
                gpus: int | None = None, timeout: float | None = None, key: str | None = None,
                each_row: tables.Table | None = None, each: Mapping[str, Iterable[Any]] | None = None,
                **fields: Any) -> Job:
         """Queue a job. A string is run by `sh -c`. `timeout` is in seconds, and `key` is an idempotency key.
+
+        The job fails if it leaves no file for a path in `download`. Those in `download_optional` may be missing.
 
         `each_row` is the path of a table, or dictionaries, and `each` has lists to combine. Either makes an array, and
         a column replaces {name} in the arguments.
@@ -82,6 +85,8 @@ class Client:
             fields["timeout_ms"] = max(1, round(timeout * 1000))
         if patterns := files.path_list(download):
             fields["download"] = patterns
+        if patterns := files.path_list(download_optional):
+            fields["download_optional"] = patterns
         if paths := files.path_list(upload):
             # A repeated key needs the same upload id, but the CLI's depends on its cache.
             fields["upload_id"] = "" if key else files.upload_changes(self._transport, paths)

@@ -35,7 +35,7 @@
 #include "core/os/deadline_notice.h"
 #include "core/os/fd.h"
 #include "sched/job/arrays/array.h"
-#include "sched/os/end_mark.h"
+#include "sched/os/supervisor_status.h"
 #include "sched/proto/exec/exec_options.h"
 #include "sched/proto/exec/job_token.h"
 
@@ -378,7 +378,7 @@ static int report_bad_directory(const struct supervisor *s, const char *director
 	const char *advice = "";
 
 	if (error != EACCES)
-		end_mark_set(STDOUT_FILENO, END_MARK_SETUP_FAILED);
+		supervisor_status_set_fault(START_FAULT_SETUP);
 	if (error == ENOENT)
 		advice = "; the workers need a shared directory";
 	else if (error == EACCES)
@@ -681,6 +681,7 @@ int supervisor_run(const struct words *command)
 
 	s.started_ms = keeper_clock_ms();
 	s.notice = deadline_notice_take(DEADLINE_NOTICE_FD);
+	supervisor_status_attach();
 	slurm_job_log_open();
 	slurm_job_log_start_holding();
 	if (prepare(&s, command) != 0)

@@ -56,6 +56,7 @@ static void add_compound(struct buffer *text, const struct job_attribute *a,
 			 const struct job_spec *spec)
 {
 	const struct job_files *files = &spec->exec_options.files;
+	const struct bytes required = job_files_required(files->download, spec->optional_downloads);
 
 	if (strcmp(a->name, "env") == 0)
 		add_variable_names(text, spec->env);
@@ -67,6 +68,9 @@ static void add_compound(struct buffer *text, const struct job_attribute *a,
 		add_dependencies(text, spec->dependencies, true);
 	else if (strcmp(a->name, "input") == 0)
 		job_attributes_lines_cell(text, files->inputs.text);
+	else if (strcmp(a->name, "download_optional") == 0 && spec->optional_downloads > 0)
+		job_attributes_lines_cell(text, bytes_of(files->download.data + required.len,
+							 files->download.len - required.len));
 	else if (strcmp(a->name, "upload") == 0 && files->upload.size > 0)
 		cell_format(text, "%" PRIu64 " bytes",
 			    files->upload.size + files->upload.parts_size);
@@ -86,7 +90,7 @@ static void add_compound(struct buffer *text, const struct job_attribute *a,
 	else if (a->type == ATTRIBUTE_LINES && spec->lines.count > 0 && spec->columns.len == 0)
 		cell_format(text, "%" PRIu32 " lines", spec->lines.count);
 	else if (a->type == ATTRIBUTE_FILES)
-		job_attributes_lines_cell(text, files->download);
+		job_attributes_lines_cell(text, required);
 }
 
 /* Write `name=value`. Returns false if the attribute is not set. */

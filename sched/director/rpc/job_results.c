@@ -93,7 +93,8 @@ static void send_page(struct director *d, const struct job *job, const struct re
 		      const struct reply_target *reply)
 {
 	struct results_page page = {.job = job->id,
-				    .download = job->spec.exec_options.files.download};
+				    .download = job->spec.exec_options.files.download,
+				    .optional_count = job->spec.optional_downloads};
 
 	if (d->wall_us > job->submitted_us)
 		page.age_us = d->wall_us - job->submitted_us;

@@ -10,6 +10,7 @@
 #include "core/base/id.h"
 #include "core/base/limits.h"
 #include "core/base/pack.h"
+#include "sched/proto/results/output_gaps.h"
 
 enum step_state {
 	STEP_PENDING,
@@ -32,9 +33,10 @@ struct step_result {
 	 * whatever the clock says. 0 unless the step is parallel and the job has result files. */
 	uint32_t last_attempt;
 	bool saved_nothing; /* the job has result files, but this attempt ended before it saved them */
+	struct output_gaps gaps;
 };
 
-#define STEP_RESULTS_SIZE_MAX (STEPS_MAX * 80u) /* encoded bytes */
+#define STEP_RESULTS_SIZE_MAX (STEPS_MAX * 88u) /* encoded bytes */
 
 const char *step_state_name(enum step_state state);
 /* A step without a result is STEP_PENDING. */

@@ -7,6 +7,7 @@
 #include "sched/job/spec/attribute.h"
 #include "sched/job/spec/dependency.h"
 #include "sched/job/spec/spec.h"
+#include "sched/state/schema_version.h"
 
 #define SIZE_OF(owner, member) sizeof(((struct owner *)0)->member)
 #define MEMBER(owner, member)                                                                      \
@@ -202,6 +203,10 @@ const struct job_attribute job_attributes[] = {
 	/* Its extension also holds the upload and standard input. */
 	{.name = "download", JOB(exec_options.files), .type = ATTRIBUTE_FILES,
 	 ITEMS(PARSER_DOWNLOAD), EXTENSION(19)},
+	{.name = "download_optional", ITEMS(PARSER_DOWNLOAD_OPTIONAL), .api = ""},
+	{.name = "optional_downloads", JOB(optional_downloads), NUMBER(COUNT, 0, DOWNLOAD_TEXT_MAX),
+	 EXTENSION(20), .since = SCHEMA_OUTPUT_VERDICT,
+	 .flag = "", .key = "", .api = "", .audience = SHOWN_TO_NOBODY},
 	{.name = "input", ITEMS(PARSER_INPUT), .api = "inputs", .api_with_file = true},
 	{.name = "replicate", JOB(replicate), BOOL, EXTENSION(25),
 	 .help = "Copy the result files to the schedulers, so that they outlive the worker"},

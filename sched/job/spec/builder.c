@@ -121,16 +121,32 @@ static struct item_result add_indexes(struct job_builder *builder, const char *t
 	return expected ? malformed(expected) : added;
 }
 
-static struct item_result add_download(struct job_builder *builder, const char *text)
+/* The optional patterns stay at the end of the list. */
+static struct item_result add_download(struct job_builder *builder, const char *text,
+				       bool is_optional)
 {
-	struct bytes *member = &builder->spec->exec_options.files.download;
+	struct job_spec *spec = builder->spec;
+	const struct bytes old = spec->exec_options.files.download;
+	const struct bytes first =
+		is_optional ? old : job_files_required(old, spec->optional_downloads);
+	AUTO_BUFFER patterns = BUFFER_INIT(DOWNLOAD_TEXT_MAX);
 
-	if (builder->downloads.len == 0 && buffer_append(&builder->downloads, *member) != OK)
+	if (buffer_append(&patterns, first) != OK)
 		return too_large;
-	const char *problem = job_files_add_download(&builder->downloads, text);
+	const char *problem = job_files_add_download(&patterns, text);
 
-	*member = buffer_bytes(&builder->downloads);
-	return refused_if(problem);
+	if (problem)
+		return refused_if(problem);
+	if (old.len > first.len &&
+	    buffer_append(&patterns, bytes_of(old.data + first.len, old.len - first.len)) != OK)
+		return too_large;
+	if (is_optional)
+		spec->optional_downloads += job_files_count_patterns(buffer_bytes(&patterns)) -
+					    job_files_count_patterns(old);
+	buffer_clear(&builder->downloads);
+	buffer_must_append(&builder->downloads, buffer_bytes(&patterns));
+	spec->exec_options.files.download = buffer_bytes(&builder->downloads);
+	return added;
 }
 
 static struct item_result add_input(struct job_builder *builder, const char *text)
@@ -165,7 +181,9 @@ struct item_result job_builder_add(struct job_builder *builder,
 	case PARSER_INDEXES:
 		return add_indexes(builder, text);
 	case PARSER_DOWNLOAD:
-		return add_download(builder, text);
+		return add_download(builder, text, false);
+	case PARSER_DOWNLOAD_OPTIONAL:
+		return add_download(builder, text, true);
 	case PARSER_INPUT:
 		return add_input(builder, text);
 	case PARSER_NONE:

@@ -567,6 +567,8 @@ static const char *check_sizes(const struct job_spec *spec)
 		return "an environment variable is longer than the limit of 64 KiB";
 	if (spec->exec_options.secrets.len > JOB_TEXT_MAX)
 		return "the secrets are larger than the limit of 64 KiB";
+	if (spec->optional_downloads > job_files_count_patterns(spec->exec_options.files.download))
+		return "the job has more optional download paths than download paths";
 	if (spec->constraints.len > JOB_TEXT_MAX)
 		return "the constraints are larger than the limit of 64 KiB";
 	if (spec->array.step > 0 &&

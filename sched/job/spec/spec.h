@@ -80,6 +80,7 @@ struct job_spec {
 	char kind[JOB_KIND_MAX + 1];             /* such as `deployment`; may be empty */
 	bool replicate;                          /* see sched/job/records/result_copy.h */
 	uint32_t max_failures;                   /* of an array; 0 for no limit */
+	uint32_t optional_downloads;             /* see job_files_required() */
 	/* See sched/job/checkpoint.h. */
 	char checkpoint[CHECKPOINT_PATH_MAX + 1];
 	char calendar[NAME_MAX_LEN + 1]; /* the entry that this job is a run of */

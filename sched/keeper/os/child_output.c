@@ -1,10 +1,9 @@
-/* Notices when a job writes output, and when its supervisor marks the command's end. */
+/* Notices when a job writes output, and when its supervisor reports the command's end. */
 #include <string.h>
 #include <sys/inotify.h>
 #include <unistd.h>
 
 #include "sched/keeper/os/children_internal.h"
-#include "sched/os/end_mark.h"
 
 /* A child gets a pump thread at this age even if it has written nothing. */
 #define PUMP_THREAD_DELAY_US UINT64_C(20000)
@@ -19,46 +18,41 @@ void child_set_polled(struct children *c, struct child *child, bool polled)
 	child->polled = polled;
 }
 
-static bool has_end_mark(const struct child *child)
+struct supervisor_status child_read_status(const struct child *child)
 {
-	return child->has_supervisor &&
-	       end_mark_is_set(child->pump.pipe_fds[STREAM_OUT], END_MARK_COMMAND_ENDED);
+	if (child->supervisor_status.page == NULL)
+		return (struct supervisor_status){0};
+	return status_reader_read(&child->supervisor_status, child->pump.pipe_fds[STREAM_OUT]);
 }
 
-void child_check_end_mark(struct children *c, struct child *child)
+static bool has_command_ended(const struct child *child)
 {
-	if (child->mark != MARK_AWAITED || !has_end_mark(child))
+	return child_read_status(child).progress == COMMAND_ENDED;
+}
+
+void child_check_command_end(struct children *c, struct child *child)
+{
+	if (child->command_end != COMMAND_END_AWAITED || !has_command_ended(child))
 		return;
-	child->mark = MARK_FOUND;
-	LIST_INSERT_HEAD(&c->marked, child, marked_link);
-}
-
-enum file_fault child_read_file_fault(const struct child *child)
-{
-	const int fd = child->pump.pipe_fds[STREAM_OUT];
-
-	if (!child->has_files || end_mark_is_set(fd, END_MARK_SETUP_FAILED))
-		return FILE_FAULT_NONE;
-	if (end_mark_is_set(fd, END_MARK_NO_ROOM))
-		return FILE_FAULT_NO_ROOM;
-	return end_mark_is_set(fd, END_MARK_DAMAGED_FILES) ? FILE_FAULT_DAMAGED : FILE_FAULT_NONE;
+	child->command_end = COMMAND_END_FOUND;
+	LIST_INSERT_HEAD(&c->command_ends, child, command_end_link);
 }
 
 bool children_command_has_ended(struct children *c, int32_t pid)
 {
 	const struct child *child = children_find(c, pid);
 
-	return child && has_end_mark(child);
+	return child && has_command_ended(child);
 }
 
 int32_t children_next_command_end(struct children *c)
 {
-	struct child *child = LIST_FIRST(&c->marked);
+	struct child *child = LIST_FIRST(&c->command_ends);
 
 	if (child == NULL)
 		return 0;
-	LIST_REMOVE(child, marked_link);
-	child->mark = MARK_REPORTED;
+	LIST_REMOVE(child, command_end_link);
+	child->command_end = COMMAND_END_REPORTED;
 	return child->tree.leader;
 }
 
@@ -87,8 +81,9 @@ void children_read_inotify(struct children *c, uint64_t now_us)
 		if (!(event.mask & (IN_MODIFY | IN_ATTRIB)))
 			continue;
 		LIST_FOREACH (child, &c->running, link) {
-			if (event.wd == child->pump.mark_wd) {
-				child_check_end_mark(c, child);
+			if (event.wd == child->supervisor_status.wd ||
+			    event.wd == child->pump.mark_wd) {
+				child_check_command_end(c, child);
 				break;
 			}
 			if (output_watch_notify(&child->output, event.wd, now_us)) {

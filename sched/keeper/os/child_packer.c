@@ -31,12 +31,6 @@ void child_prepare_packer(struct child *child, const struct spawn_request *spawn
 	child->has_private_workdir = spawn->create_workdir && !child->shares_workdir;
 }
 
-enum packing_mark child_read_packing_mark(const struct child *child)
-{
-	return child->packer ? packing_mark_read(child->pump.pipe_fds[STREAM_OUT], child->is_packer)
-			     : PACKING_DONE;
-}
-
 const char *child_keep_unpacked_files(struct children *c, const struct child *child)
 {
 	char *path = c->unpacked_directory;
@@ -58,7 +52,7 @@ const char *child_keep_unpacked_files(struct children *c, const struct child *ch
 void child_queue_packer(struct children *c, struct child *child, uint64_t now_us)
 {
 	child->is_packer = true;
-	child->mark = MARK_REPORTED;
+	child->command_end = COMMAND_END_REPORTED;
 	child->started_us = now_us;
 	child->notice = NULL;
 	child->parts = NULL;

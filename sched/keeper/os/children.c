@@ -21,7 +21,6 @@
 #include "sched/keeper/os/spawn_pool.h"
 #include "sched/os/cgroup.h"
 #include "sched/os/dir_pool.h"
-#include "sched/os/end_mark.h"
 #include "sched/proto/exec/exec_options.h"
 #include "sched/proto/messages/keeper_protocol.h"
 #include "sched/spawn/files_helper.h"
@@ -40,7 +39,7 @@ struct children *children_open(const char *user, const char *cgroup, const char 
 	LIST_INIT(&c->running);
 	LIST_INIT(&c->polled);
 	LIST_INIT(&c->joining);
-	LIST_INIT(&c->marked);
+	LIST_INIT(&c->command_ends);
 	LIST_INIT(&c->awaiting_packer);
 	LIST_INIT(&c->unisolated_steps);
 	controllers_init(&c->controllers, cgroup, "/sys/fs/cgroup", proc_cgroup);
@@ -114,6 +113,7 @@ void children_close(struct children *c)
 	for (struct child *child = LIST_FIRST(&c->running), *next; child != NULL; child = next) {
 		next = LIST_NEXT(child, link);
 		output_pump_close(&child->pump);
+		status_reader_close(&child->supervisor_status);
 		deadline_notice_close(child->notice);
 		part_sender_close(child->parts);
 		usage_sampler_remove(c->sampler, child->probe);
@@ -152,7 +152,6 @@ static struct child *create_child(const struct spawn_request *spawn)
 	child->tmpdir_key = spawn->tmpdir_key;
 	child->has_reservation = spawn->memory != 0 && !spawn->joins_attempt;
 	child->has_files = spawn->files.len > 0;
-	child->has_supervisor = child->has_files || spawn->is_wrapped;
 	child->may_share_results =
 		child->has_files && (child->shares_workdir || !spawn->create_workdir);
 	child->uses_image_cache = spawn->uses_image_cache;
@@ -233,6 +232,7 @@ static void add_running_child(struct children *c, struct child *child,
 		launcher_client_add_job(c->launcher_client, child->token, child->launcher_fd);
 	child->pump = result->pump;
 	child->notice = result->notice;
+	child->supervisor_status = result->supervisor_status;
 	child->parts = result->parts;
 	child->cgroup_cpu_us = result->cgroup_cpu_us;
 	start_sampling(c, child);
@@ -245,7 +245,7 @@ static void add_running_child(struct children *c, struct child *child,
 		c->next_memory_check_us = 0;
 	LIST_INSERT_HEAD(&c->running, child, link);
 	children_tell_disk_watch(c);
-	child_check_end_mark(c, child); /* its event may have come first */
+	child_check_command_end(c, child); /* its event may have come first */
 	child_set_polled(c, child, true);
 }
 
@@ -337,8 +337,8 @@ void children_post_deadline(struct children *c, const struct moved_deadline *mov
 static void remove_child(struct children *c, struct child *child)
 {
 	child_set_polled(c, child, false);
-	if (child->mark == MARK_FOUND)
-		LIST_REMOVE(child, marked_link);
+	if (child->command_end == COMMAND_END_FOUND)
+		LIST_REMOVE(child, command_end_link);
 	LIST_REMOVE(child, link);
 	children_tell_disk_watch(c);
 	if (LIST_EMPTY(&c->running))
@@ -425,15 +425,35 @@ static void describe_memory(struct children *c, struct child *child, uint64_t no
 		files_helper_discard_checkpoint(child->output.paths[STREAM_OUT]);
 }
 
-/* witan-launcher reads the same marks, and has decided for its own jobs. */
-static void decide_on_files(struct children *c, const struct child *child, struct event *out)
+/* witan-launcher reads the same status, and has decided for its own jobs. */
+static void decide_on_files(struct children *c, const struct child *child,
+			    enum packing_state reported, struct event *out)
 {
-	const enum packing_mark mark = child_read_packing_mark(child);
+	const enum packing_state packing =
+		child->packer ? packing_outcome(reported, child->is_packer) : PACKING_DONE;
 
 	if (child->tree.supervisor == 0)
-		out->exited.awaits_packer = mark == PACKING_DUE;
-	if (mark != PACKING_DONE && !out->exited.awaits_packer)
+		out->exited.awaits_packer = packing == PACKING_DUE;
+	if (packing != PACKING_DONE && !out->exited.awaits_packer)
 		out->exited.unpacked_directory = child_keep_unpacked_files(c, child);
+}
+
+/* Call when the leader has been reaped, before the pipes are closed. */
+static void take_supervisor_status(struct children *c, struct child *child, struct event *out)
+{
+	const struct supervisor_status status = child_read_status(child);
+
+	status_reader_close(&child->supervisor_status);
+	out->exited.file_fault = FILE_FAULT_NONE;
+	if (child->has_files && status.fault == START_FAULT_NO_ROOM)
+		out->exited.file_fault = FILE_FAULT_NO_ROOM;
+	if (child->has_files && status.fault == START_FAULT_DAMAGED_FILES)
+		out->exited.file_fault = FILE_FAULT_DAMAGED;
+	out->exited.setup_failed = out->exited.status != 0 && status.fault == START_FAULT_SETUP;
+	out->exited.has_timed_out = status.progress == COMMAND_TIMED_OUT;
+	out->exited.missing_outputs = status.gaps.missing;
+	out->exited.has_incomplete_outputs = status.gaps.is_incomplete;
+	decide_on_files(c, child, status.packing, out);
 }
 
 /* Kill what is left of a child whose leader is a zombie, and describe its exit. */
@@ -457,12 +477,8 @@ static void end_child(struct children *c, struct child *child, uint64_t now_us, 
 	out->exited.pid = child->tree.leader;
 	out->exited.status = is_ours ? reap_process(child->tree.leader, child)
 				     : read_launcher_exit(c, child, now_us, out);
-	out->exited.file_fault = (uint8_t)child_read_file_fault(child);
-	decide_on_files(c, child, out);
+	take_supervisor_status(c, child, out);
 	children_watch_survivors(c, child, now_us);
-	out->exited.setup_failed =
-		out->exited.status != 0 &&
-		end_mark_is_set(child->pump.pipe_fds[STREAM_OUT], END_MARK_SETUP_FAILED);
 	if (output_pump_close(&child->pump))
 		output_watch_finish(&child->output, c->inotify_fd, size);
 	out->exited.out_size = size[STREAM_OUT];

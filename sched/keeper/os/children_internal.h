@@ -10,8 +10,8 @@
 #include "sched/keeper/os/memory_headroom.h"
 #include "sched/keeper/os/output_watch.h"
 #include "sched/keeper/os/usage_sampler.h"
-#include "sched/os/end_mark.h"
 #include "sched/os/process_tree.h"
+#include "sched/os/supervisor_status.h"
 #include "sched/spawn/exec.h"
 #include "sched/spawn/resource_limits.h"
 
@@ -29,8 +29,8 @@ enum child_phase {
 	PHASE_ENDING, /* the leader's exit ends the attempt, even after SIGTERM */
 };
 
-/* See end_mark.h. */
-enum mark_state { MARK_AWAITED, MARK_FOUND, MARK_REPORTED };
+/* What the keeper knows of COMMAND_ENDED. */
+enum command_end_state { COMMAND_END_AWAITED, COMMAND_END_FOUND, COMMAND_END_REPORTED };
 
 struct child {
 	struct process_tree tree; /* first, so that a process's mark is also its child */
@@ -46,8 +46,9 @@ struct child {
 	char *unisolated_workdir; /* owned; NULL unless it is among the `unisolated_steps` */
 	LIST_ENTRY(child) unisolated_link;
 	LIST_ENTRY(child) polled_link;
-	LIST_ENTRY(child) marked_link;
-	enum mark_state mark;
+	LIST_ENTRY(child) command_end_link;
+	enum command_end_state command_end;
+	struct status_reader supervisor_status;
 	bool polled;
 	uint64_t token;    /* from the SPAWN effect */
 	struct id joining; /* the session, if this is a helper that joins another child */
@@ -60,7 +61,6 @@ struct child {
 	int launcher_fd;                /* if tree.supervisor is set */
 	bool shares_workdir;
 	bool has_files;
-	bool has_supervisor;    /* see sched/supervisor */
 	bool may_share_results; /* with parallel steps, also in a directory of the user's */
 	bool isolated;
 	bool uses_image_cache;
@@ -133,7 +133,7 @@ struct children {
 	LIST_HEAD(, child) running; /* children that have called exec */
 	LIST_HEAD(, child) polled;  /* those with an output check scheduled */
 	LIST_HEAD(, child) joining; /* first processes of session helpers, until they are reaped */
-	LIST_HEAD(, child) marked;  /* those in MARK_FOUND */
+	LIST_HEAD(, child) command_ends;    /* those in COMMAND_END_FOUND */
 	LIST_HEAD(, child) awaiting_packer; /* until their cgroup is empty */
 	uint64_t next_packer_us;
 	/* Those that are starting or running in a shared workdir, without isolation. */
@@ -210,8 +210,6 @@ static inline bool children_is_survey(const struct children *c, pid_t pid)
 
 /* For a job with download paths, before its spawn. */
 void child_prepare_packer(struct child *child, const struct spawn_request *spawn);
-/* Call when its leader has ended, before its pipes are closed. */
-enum packing_mark child_read_packing_mark(const struct child *child);
 /* Returns where they stay, until the next call; or NULL if its directory is not private. */
 const char *child_keep_unpacked_files(struct children *c, const struct child *child);
 /* The child has left `running`. */
@@ -245,6 +243,6 @@ uint64_t child_end_survivors(struct children *c, const struct child *child);
 /* --- child_output.c --- */
 
 void child_set_polled(struct children *c, struct child *child, bool polled);
-void child_check_end_mark(struct children *c, struct child *child);
+void child_check_command_end(struct children *c, struct child *child);
 /* Call before its pipes are closed. */
-enum file_fault child_read_file_fault(const struct child *child);
+struct supervisor_status child_read_status(const struct child *child);

@@ -117,6 +117,14 @@ static bool adopt_deadline_notice(struct launch_plan *plan, int fd, uid_t keeper
 	return copy(plan, fd, HIGH_FD, &plan->helper_fds[HELPER_DEADLINE]);
 }
 
+/* UPGRADE_FROM(0.6.0): its keeper sends none, so this cannot insist on one for a job with files. */
+static bool adopt_status(struct launch_plan *plan, int fd, uid_t keeper_uid)
+{
+	if (fd < 0 || !is_plain_file(describe(fd, keeper_uid)) || !supervisor_status_is_at(fd))
+		return true;
+	return copy(plan, fd, HIGH_FD, &plan->helper_fds[HELPER_STATUS]);
+}
+
 static bool open_program(struct launch_plan *plan, const char *name, int *out)
 {
 	char path[PATH_MAX];
@@ -143,7 +151,8 @@ bool descriptors_adopt(struct launch_plan *plan, const int fds[LAUNCHER_FD_COUNT
 	if (exec_command_is_wrapped(options) && !open_program(plan, IMAGE_HELPER, &plan->image_fd))
 		return false;
 	if (!adopt_helper_files(plan, helpers, keeper_uid, options, only_packs) ||
-	    !adopt_deadline_notice(plan, helpers[HELPER_DEADLINE], keeper_uid))
+	    !adopt_deadline_notice(plan, helpers[HELPER_DEADLINE], keeper_uid) ||
+	    !adopt_status(plan, helpers[HELPER_STATUS], keeper_uid))
 		return false;
 	return (!has_files ||
 		open_program(plan, FILES_HELPER, &plan->helper_fds[HELPER_PROGRAM])) &&

@@ -22,7 +22,6 @@
 #include "sched/launcher/host/root_command.h"
 #include "sched/launcher/os/descriptors.h"
 #include "sched/launcher/os/image_range.h"
-#include "sched/os/end_mark.h"
 #include "sched/os/launcher_socket.h"
 #include "sched/proto/exec/exec_strings.h"
 #include "sched/proto/exec/reserved_variables.h"
@@ -353,17 +352,29 @@ static bool prepare_image_range(const struct job_starter *s, const struct assign
 	return range.is_namespace;
 }
 
+static void unwatch_status(struct packable_job *job)
+{
+	status_reader_close(&job->status);
+	fd_close(job->mark_fd);
+	job->mark_fd = -1;
+	job->is_running = false;
+}
+
 static void forget_packable(struct packable_job *job)
 {
 	if (job->order.len > 0)
 		sodium_memzero(job->order.data, job->order.len);
 	buffer_clear(&job->order);
-	fd_close(job->mark_fd);
-	job->mark_fd = -1;
+	unwatch_status(job);
 }
 
-static void watch_marks(struct job_starter *s, bool is_packer)
+static void watch_status(struct job_starter *s, bool is_packer)
 {
+	const int status_fd = s->plan->helper_fds[HELPER_STATUS];
+
+	if (status_fd >= 0 && !status_reader_open(&s->packable.status, status_fd, -1))
+		fprintf(stderr, "cannot read a supervisor's status: why=\"%s\"\n", strerror(errno));
+	s->packable.is_running = true;
 	s->packable.mark_fd = fcntl(s->plan->write_fds[STREAM_OUT], F_DUPFD_CLOEXEC, HIGH_FD);
 	s->packable.is_packer = is_packer;
 }
@@ -373,7 +384,7 @@ static void remember_packable(struct job_starter *s, struct bytes order, uint64_
 	buffer_must_append(&s->packable.order, order);
 	s->packable.admitted_s = admitted_s;
 	memcpy(s->packable.directory, s->plan->directory, sizeof(s->packable.directory));
-	watch_marks(s, false);
+	watch_status(s, false);
 }
 
 void job_give_up_packer(struct job_starter *s)
@@ -418,14 +429,14 @@ void job_keep_unsaved_files(struct job_starter *s, struct launcher_reply *exit)
 {
 	struct packable_job *job = &s->packable;
 
-	if (job->mark_fd < 0)
+	if (!job->is_running)
 		return;
-	const enum packing_mark mark = packing_mark_read(job->mark_fd, job->is_packer);
-	const bool is_unsaved = mark != PACKING_DONE;
+	const struct supervisor_status status = status_reader_read(&job->status, job->mark_fd);
+	const enum packing_state packing = packing_outcome(status.packing, job->is_packer);
+	const bool is_unsaved = packing != PACKING_DONE;
 
-	exit->awaits_packer = mark == PACKING_DUE;
-	fd_close(job->mark_fd);
-	job->mark_fd = -1;
+	exit->awaits_packer = packing == PACKING_DUE;
+	unwatch_status(job);
 	if (is_unsaved && workdirs_keep_private(&s->workdirs, s->attempt, job->directory))
 		snprintf(exit->directory, sizeof(exit->directory), "%s", job->directory);
 	else if (job->is_packer)
@@ -442,7 +453,7 @@ static void execute_packer(struct job_starter *s, struct checked_launch *launch,
 	(void)prepare_image_range(s, &launch->assignment);
 	execute(s, launch, request, out);
 	if (out->type == LAUNCHER_STARTED)
-		watch_marks(s, true);
+		watch_status(s, true);
 }
 
 /* The keeper supplies only descriptors, so it can have nothing run but the packer of the job that has

@@ -11,7 +11,9 @@
 struct packable_job {
 	struct buffer order; /* it may hold secrets; empty if there is no such job */
 	uint64_t admitted_s; /* wall clock: when its ticket was checked */
-	int mark_fd;         /* its standard output, while it runs; else -1 */
+	bool is_running;
+	struct status_reader status;
+	int mark_fd; /* UPGRADE_FROM(0.6.0): its standard output, or -1; see sched/os/end_mark.h */
 	bool is_packer;
 	char directory[KEEPER_TEXT_MAX];
 };

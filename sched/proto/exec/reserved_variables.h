@@ -13,6 +13,8 @@
 #define PRIVATE_VARIABLE "WITAN_FILES_PRIVATE"
 /* From the worker, for a job with results: its user has chosen its directory, which outlasts it. */
 #define LASTING_VARIABLE "WITAN_FILES_LASTING"
+/* From the worker: how many of the download patterns are optional, unless that is 0. */
+#define OPTIONAL_VARIABLE "WITAN_FILES_OPTIONAL"
 /* From the worker, for a job with results: its kill_after. */
 #define KILL_AFTER_VARIABLE "WITAN_FILES_KILL_AFTER_MS"
 /* For a job without that variable. */

@@ -253,6 +253,24 @@ const char *job_files_add_download(struct buffer *list, const char *pattern)
 	return error;
 }
 
+uint32_t job_files_count_patterns(struct bytes list)
+{
+	uint32_t count = 0;
+
+	for (; list.len > 0; count++)
+		(void)bytes_split(list, '\n', &list);
+	return count;
+}
+
+struct bytes job_files_required(struct bytes download, uint32_t optional_count)
+{
+	struct bytes optional = download;
+
+	for (uint32_t left = job_files_count_patterns(download); left > optional_count; left--)
+		(void)bytes_split(optional, '\n', &optional);
+	return bytes_of(download.data, download.len - optional.len);
+}
+
 uint64_t results_archive_size(struct bytes header)
 {
 	const uint64_t size = header.len >= RESULTS_HEADER_SIZE ? get_u64(header.data) : 0;

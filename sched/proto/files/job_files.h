@@ -69,6 +69,9 @@ void job_files_encode(struct pack *p, const struct job_files *files);
 void job_files_decode(struct unpack *u, struct job_files *out);
 /* Expand the braces in `pattern`, normalize it and append it to `list`. Returns NULL, or why it is invalid. */
 const char *job_files_add_download(struct buffer *list, const char *pattern);
+uint32_t job_files_count_patterns(struct bytes list);
+/* The patterns that must match a file. The optional ones come last in a job's list. */
+struct bytes job_files_required(struct bytes download, uint32_t optional_count);
 
 /* The keeper starts a job that has files by executing this helper with the job's own arguments, and
  * with these descriptors. The worker passes the rest in the variable: one enum unpack_mode, `i` if
@@ -87,8 +90,8 @@ const char *job_files_add_download(struct buffer *list, const char *pattern);
 #define FILES_HASHES_VARIABLE "WITAN_FILES_HASHES"
 /* UPGRADE_FROM(0.6.0): only its supervisor reads the word. */
 #define FILES_NO_ROOM_WORD "signal-no-room"
-/* If the helper finds damage before the command starts, it sets a mark
- * (sched/os/end_mark.h) and ends by this real-time signal. The worker then refuses the attempt. It
+/* If the helper finds damage before the command starts, it reports that
+ * (sched/os/supervisor_status.h) and ends by this real-time signal. The worker then refuses the attempt. It
  * requires both, because the helper may have become the command, which must not do the same by
  * accident. A lack of room is reported in the same way. */
 #define FILES_DAMAGE_SIGNAL 57

@@ -74,6 +74,7 @@ struct keeper_exit {
 	bool setup_failed; /* its directory, devices or the like could not be prepared */
 	struct bytes
 		unpacked_directory; /* borrowed: where result files stay that were not packed */
+	struct output_gaps gaps;
 	struct job_label label;
 	bool clean; /* no output, and no files left */
 	/* Of the process and the descendants that it waited for. */

@@ -120,7 +120,8 @@ CODEC_CHECKED(assignment, check_assignment,
 	      FIELDS_IF_SET(FIELD_BIN(hook_job, HOOK_JOB_MAX),
 			    FIELD_BIN(hook_ticket, LAUNCH_TICKET_MAX)),
 	      FIELDS_IF_SET(FIELD_BOOL(is_admin_exec)),
-	      FIELDS_IF_SET(FIELD_STR(name)));
+	      FIELDS_IF_SET(FIELD_STR(name)),
+	      FIELDS_IF_SET(FIELD_U32(optional_downloads)));
 
 CODEC_TABLE(launch_description, assignment,
 	    FIELDS_ATTEMPT(attempt),
@@ -130,7 +131,8 @@ CODEC_TABLE(launch_description, assignment,
 	    FIELD_U32(run),
 	    FIELD_BOOL(creates_workdir),
 	    FIELD_OF_MESSAGE(options),
-	    FIELD_CUSTOM(resources, resource_set));
+	    FIELD_CUSTOM(resources, resource_set),
+	    FIELDS_IF_SET(FIELD_U32(optional_downloads)));
 CODEC_ENCODER(launch_description, assignment);
 CODEC_DECODER(launch_description, assignment, check_assignment);
 
@@ -168,7 +170,8 @@ CODEC_TABLE(attempt_report, attempt_report,
 	    FIELDS_IF_SET(FIELD_BOOL(command_ended)),
 	    FIELDS_IF_SET(FIELD_ENUM(save_failure, SAVE_FAILURE_COUNT)),
 	    FIELDS_IF(report_needs_reason, FIELD_ENUM(end_reason, END_REASON_LIMIT)),
-	    FIELDS_IF_SET(FIELD_TEXT(unpacked_directory, UNPACKED_PATH_MAX)));
+	    FIELDS_IF_SET(FIELD_TEXT(unpacked_directory, UNPACKED_PATH_MAX)),
+	    FIELDS_IF_SET(FIELDS_OUTPUT_GAPS(gaps)));
 CODEC_DECODER(attempt_report, attempt_report, derive_end_reason);
 
 enum err attempt_report_encode(const struct attempt_report *report, struct buffer *out)

@@ -32,6 +32,7 @@
 #include "sched/proto/messages/lease_terms.h"
 #include "sched/proto/messages/self_test.h"
 #include "sched/proto/resources.h"
+#include "sched/proto/results/output_gaps.h"
 #include "sched/proto/results/result_room.h"
 #include "sched/proto/results/save_failure.h"
 
@@ -129,6 +130,7 @@ struct assignment {
 	struct bytes hook_job, hook_ticket; /* for EXEC_CAP_HOOKS: see hook_order.h */
 	bool is_admin_exec; /* it may repair the worker, so a full disk does not keep it from starting */
 	char name[NAME_MAX_LEN + 1]; /* the job's, for the log */
+	uint32_t optional_downloads; /* see job_files_required() */
 };
 
 enum report_kind {
@@ -182,6 +184,7 @@ struct attempt_report {
 	bool command_ended;
 	enum save_failure save_failure;
 	struct bytes unpacked_directory; /* WORKER:PATH, if its result files stay unpacked */
+	struct output_gaps gaps;
 };
 
 /* As the step of a REPORT_IDLE_WORKDIR: it concerns no workdir, and only asks whether the job is

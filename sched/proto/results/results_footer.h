@@ -8,8 +8,9 @@
  *
  * The time is that of the save, in microseconds on the worker's wall clock.
  *
- * The patterns are the job's download patterns, and extend to the end of the file. The footer is
- * absent in older files. A file counts as one of those only if it ends with the
+ * The patterns are the job's required download patterns, or `.` if it has none, and extend to the end
+ * of the file. The footer is absent in older files.
+ * A file counts as one of those only if it ends with the
  * archive's zero bytes, exactly where its header says, so damage cannot turn the checks off. */
 #pragma once
 

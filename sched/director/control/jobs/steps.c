@@ -106,7 +106,8 @@ void steps_retry_job(struct director *d, struct job *job)
 {
 	job->losses = (struct job_losses){0};
 	result_retention_record_retry(d, job);
-	if (workdir_is_lost(d, job))
+	/* Any step may be the one that should have written the missing file. */
+	if (workdir_is_lost(d, job) || job->end_reason == END_REASON_MISSING_OUTPUT)
 		job_reset_steps(job, &d->scratch.step_results);
 	if (job->parallel_steps.len > 0)
 		parallel_apply_action(job, JOB_ACTION_RETRY, txn_stamp(d), txn_step_buffers(d));

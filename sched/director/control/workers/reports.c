@@ -18,6 +18,7 @@
 #include "sched/director/control/results/checkpoints.h"
 #include "sched/director/control/results/result_copies.h"
 #include "sched/director/control/results/result_retention.h"
+#include "sched/director/control/role/schema_upgrade.h"
 #include "sched/director/control/workers/failing_workers.h"
 #include "sched/director/control/workers/preassign.h"
 #include "sched/director/control/workers/worker_admin.h"
@@ -34,6 +35,17 @@ struct reports_state {
 	struct deferred_report deferred[DEFERRED_REPORTS_MAX]; /* in order of arrival */
 	uint32_t deferred_count;
 };
+
+/* Below that level, a job's record can hold neither the gaps nor the verdict. */
+static enum err decode_report(const struct director *d, struct bytes body,
+			      struct attempt_report *out)
+{
+	const enum err err = attempt_report_decode(body, out);
+
+	if (!schema_upgrade_reached(d, SCHEMA_OUTPUT_VERDICT))
+		out->gaps = (struct output_gaps){0};
+	return err;
+}
 
 static bool is_cancelled(const struct director *d, struct id job)
 {
@@ -282,7 +294,7 @@ void reports_handle(struct director *d, const struct peer *peer, struct bytes bo
 {
 	struct attempt_report report;
 
-	if (attempt_report_decode(body, &report) != OK || !id_equal(report.node, peer->id))
+	if (decode_report(d, body, &report) != OK || !id_equal(report.node, peer->id))
 		return;
 	struct worker_entry *worker = worker_table_find(&d->workers, report.node);
 	if (worker)
@@ -366,7 +378,7 @@ static void collect_results(struct director *d, struct deferred_report *deferred
 
 		if (!id_equal(deferred[i].job, job))
 			continue;
-		must_ok(attempt_report_decode(buffer_bytes(&deferred[i].body), &report));
+		must_ok(decode_report(d, buffer_bytes(&deferred[i].body), &report));
 		struct job_entry *task = find_independent_task(d, &report);
 
 		if (!task || out->has_rank[task->step])
@@ -387,7 +399,7 @@ static void record_results_together(struct director *d, struct deferred_report *
 	struct attempt_report first;
 	struct job job;
 
-	must_ok(attempt_report_decode(buffer_bytes(&deferred[0].body), &first));
+	must_ok(decode_report(d, buffer_bytes(&deferred[0].body), &first));
 	const struct job_entry *task = find_independent_task(d, &first);
 
 	if (d->batches.unsent_bytes > PENDING_BYTES_MAX || !read_gang(d, task, &job))

@@ -83,6 +83,7 @@ static void build_assignment(struct director *d, const struct worker_entry *work
 		.creates_workdir = !job_workdir_exists(job),
 		.noop = job->spec.noop,
 		.is_admin_exec = job->spec.is_admin_exec,
+		.optional_downloads = job->spec.optional_downloads,
 		.options = job->spec.exec_options};
 	assignment->options.files.checkpoint =
 		(struct attempt_checkpoint){bytes_str(job->spec.checkpoint), job->checkpoint.blob};

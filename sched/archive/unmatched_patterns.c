@@ -1,0 +1,61 @@
+/* A pattern leaves the list at its first match, so most entries are compared with none. */
+#include "sched/archive/unmatched_patterns.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "core/base/must.h"
+#include "sched/proto/files/job_files.h"
+#include "sched/proto/files/path_pattern.h"
+#include "sched/proto/results/output_gaps.h"
+
+struct unmatched_pattern {
+	const char *text;
+	uint32_t index; /* in the job's list */
+};
+
+void unmatched_patterns_init(struct unmatched_patterns *unmatched, struct bytes patterns)
+{
+	const uint32_t count = job_files_count_patterns(patterns);
+
+	*unmatched = (struct unmatched_patterns){0};
+	if (count == 0)
+		return;
+	unmatched->text = must_strndup((const char *)patterns.data, patterns.len);
+	unmatched->items = must_calloc(count, sizeof(*unmatched->items));
+	char *rest = unmatched->text;
+
+	for (uint32_t index = 0; index < count; index++) {
+		const char *text = strsep(&rest, "\n");
+
+		/* The job's directory exists even if it is empty. */
+		if (strcmp(text, ".") != 0)
+			unmatched->items[unmatched->count++] =
+				(struct unmatched_pattern){text, index};
+	}
+}
+
+void unmatched_patterns_fini(struct unmatched_patterns *unmatched)
+{
+	free(unmatched->text);
+	free(unmatched->items);
+}
+
+void unmatched_patterns_remove(struct unmatched_patterns *unmatched, const char *name)
+{
+	uint32_t kept = 0;
+
+	for (uint32_t i = 0; i < unmatched->count; i++)
+		if (!download_pattern_matches(unmatched->items[i].text, name))
+			unmatched->items[kept++] = unmatched->items[i];
+	unmatched->count = kept;
+}
+
+uint64_t unmatched_patterns_bits(const struct unmatched_patterns *unmatched)
+{
+	uint64_t bits = 0;
+
+	for (uint32_t i = 0; i < unmatched->count; i++)
+		bits |= output_gaps_bit(unmatched->items[i].index);
+	return bits;
+}

@@ -1,0 +1,18 @@
+/* Finds the download patterns that match no entry of an archive, while that is written. */
+#pragma once
+
+#include "core/base/bytes.h"
+
+struct unmatched_patterns {
+	char *text; /* the patterns, each followed by a NUL */
+	struct unmatched_pattern *items;
+	uint32_t count;
+};
+
+/* `patterns` is a list as in struct job_files. */
+void unmatched_patterns_init(struct unmatched_patterns *unmatched, struct bytes patterns);
+void unmatched_patterns_fini(struct unmatched_patterns *unmatched);
+/* Remove those that match an entry's name. */
+void unmatched_patterns_remove(struct unmatched_patterns *unmatched, const char *name);
+/* As `missing` in struct output_gaps. */
+uint64_t unmatched_patterns_bits(const struct unmatched_patterns *unmatched);
