@@ -5,6 +5,7 @@ import os
 import signal
 import subprocess
 import sys
+from collections.abc import Collection
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from pathlib import Path
@@ -142,11 +143,12 @@ def record(name: str, release: Release) -> None:
         site.lab.ok(f"recorded {name_of(program)}, {result.splitlines()[0]}")
 
 
-def check(name: str, nodes: Release, clients: Release) -> None:
+def check(name: str, nodes: Release, clients: Release, left_out: Collection[str] = ()) -> None:
     """With two releases, a program may also do what it did before this release's upgrade steps."""
     site = Site(name, nodes, clients)
     earlier = gate.hashes_before_newest_steps(cluster.ROOT) if nodes != clients else {}
-    programs = [program for program in chosen_programs() if str(program.relative_to(FOLDER)) not in earlier]
+    programs = [program for program in chosen_programs()
+                if str(program.relative_to(FOLDER)) not in earlier and name_of(program) not in left_out]
     failed = []
     for program, result in run_all(site, programs).items():
         expectation = program.with_suffix(".expected")

@@ -40,9 +40,20 @@ static void old_worker_is_refused_until_it_is_upgraded(void **state)
 	submit_job(w, restartable);
 	assert_int_equal(job_state(w, 1), JOB_QUEUED);
 
-	attach_as(w, SCHEMA_OLDEST, 0);
+	attach_as(w, SCHEMA_LATEST, 0);
 	assert_true(w->worker[0].attached);
 	assert_int_equal(job_state(w, 1), JOB_EXECUTING);
+}
+
+static void worker_of_the_previous_release_gets_no_job_above_its_level(void **state)
+{
+	struct world *w = empty_world(state);
+
+	attach_as(w, SCHEMA_OLDEST, 0);
+	assert_true(w->worker[0].attached);
+	submit_job(w, restartable);
+	assert_int_equal(job_state(w, 1),
+			 SCHEMA_LATEST > SCHEMA_OLDEST ? JOB_QUEUED : JOB_EXECUTING);
 }
 
 static void refused_worker_keeps_its_job_until_the_lease_ends(void **state)
@@ -75,7 +86,7 @@ static void outdated_keeper_finishes_its_job_and_gets_no_other(void **state)
 	char reason[WORKER_ENTRY_REASON_MAX];
 
 	disconnect(w, "w1");
-	attach_as(w, SCHEMA_OLDEST, EXEC_CAP_TMPDIR);
+	attach_as(w, SCHEMA_LATEST, EXEC_CAP_TMPDIR);
 	assert_int_equal(worker_entry_status(workers(w), w1(w)), WORKER_STATUS_INCOMPATIBLE);
 	assert_non_null(strstr(worker_entry_status_reason(workers(w), w1(w), reason), "keeper"));
 	submit_job(w, restartable);
@@ -85,7 +96,7 @@ static void outdated_keeper_finishes_its_job_and_gets_no_other(void **state)
 	assert_int_equal(job_state(w, 2), JOB_QUEUED);
 
 	disconnect(w, "w1");
-	attach_as(w, SCHEMA_OLDEST, 0);
+	attach_as(w, SCHEMA_LATEST, 0);
 	assert_int_equal(job_state(w, 2), JOB_EXECUTING);
 }
 
@@ -93,6 +104,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		trace_test(old_worker_is_refused_until_it_is_upgraded),
+		trace_test(worker_of_the_previous_release_gets_no_job_above_its_level),
 		trace_test(refused_worker_keeps_its_job_until_the_lease_ends),
 		trace_test(refused_worker_does_not_hold_the_level),
 		trace_test(outdated_keeper_finishes_its_job_and_gets_no_other),
