@@ -6,7 +6,7 @@ from contextlib import suppress
 from dataclasses import dataclass
 from typing import Any, Callable, Iterator, Sequence
 
-from . import calls, runner
+from . import calls, forwarding, runner
 from .errors import IncompleteOutputError, ProcessError, PythonVersionError, RemoteTraceback, WitanError
 from .job import Job, describe_failure
 
@@ -86,6 +86,7 @@ class Batch:
         except WitanError:
             if status["succeeded"]:
                 raise
+        forwarding.print_output(job, status)
         self.accept(job, status, [choose_outcome(call) for call in self.task_outcomes])
 
     def has_several_tasks(self) -> bool:

@@ -235,13 +235,14 @@ class MainGlobals:
 class DefinitionWriter:
     """Writes pairs of pickles with one memo: a definition, then the list of all the new ones that it contained."""
 
-    def __init__(self, known: Sequence[Any]) -> None:
+    def __init__(self, known: Sequence[Any], has_initializer: bool) -> None:
         self.definitions = Definitions(known)
         self.stream = io.BytesIO()
         self.pairs = 0
         self._contained: list[Any] = []
         earlier = Definitions(known)
         self._pickler = Pickler(self.stream, partial(self._find_known, earlier, self._contained), earlier.numbers)
+        self._pickler.may_skip_hooks = has_initializer
         self._pickler.globals_ref[id(vars(sys.modules["__main__"]))] = MainGlobals()
 
     @staticmethod
@@ -299,7 +300,8 @@ class CallWriter:
 
     def __init__(self, function: Callable[..., Any], keywords: dict[str, Any], initializer: Any,
                  known: Sequence[Any] = ()) -> None:
-        self._writer = DefinitionWriter(known)
+        # The known definitions are those of a reused interpreter's initializer.
+        self._writer = DefinitionWriter(known, has_initializer=initializer is not None or bool(known))
         self.definitions = self._writer.definitions
         self.calls: list[Arguments] = []
         self._initializer, _ = self._dump(initializer)

@@ -5,7 +5,8 @@ gives another class, for named tuples, enums and others, depending on its versio
 is made, and then gets the original's attributes. A hook runs again only if it may record the class in an installed
 module. One that uses the script's variables does not, because its effects are among what is copied.
 
-cloudpickle still rebuilds a class whose copy would need something that cannot be pickled.
+cloudpickle still rebuilds a class whose copy would need something that cannot be pickled, unless that loses attributes
+of an enum's members.
 """
 from __future__ import annotations
 
@@ -16,6 +17,7 @@ import functools
 import gc
 import io
 import logging
+import pickle
 import sys
 import typing
 import weakref
@@ -36,6 +38,7 @@ NEEDED_AT_CREATION = "__module__", "__slots__", "__orig_bases__"
 NEEDED_BY_INSTANCES = "__new__", "__setstate__", "__hash__", "__eq__"
 METACLASS_HOOKS = "__prepare__", "__new__", "__init__"
 COPIES_CLASSES = sys.implementation.name == "cpython"  # a copy relies on its internals
+SET_BY_ENUM = "_name_", "_value_", "_sort_order_", "_inverted_", "__objclass__"  # attributes of its members
 LAZY_ANNOTATIONS = sys.version_info >= (3, 14)
 
 
@@ -103,8 +106,11 @@ def is_standard(value: Any) -> bool:
     return module.partition(".")[0] in getattr(sys, "stdlib_module_names", ())
 
 
-def should_run_hooks(cls: type) -> bool:
-    """Whether the script's hooks for this class use an installed module, and none of the script's data."""
+def should_run_hooks(cls: type, may_skip: bool) -> bool:
+    """Whether the script's hooks for this class use an installed module, and none of the script's data.
+
+    Hooks that use both would double their effects if they ran, and may be missed by a library if they do not.
+    """
     bases = [base for base in cls.__mro__[1:] if is_copied(base)]
     metaclass: type = type(cls)
     metaclasses = [base for base in metaclass.__mro__ if is_copied(base)]
@@ -129,9 +135,12 @@ def should_run_hooks(cls: type) -> bool:
             uses_data = True
     if uses_library and uses_data:
         source = bases[-1] if bases else cls
-        warn_once(f"the metaclass or __init_subclass__ of {source.__qualname__} may use the script's variables, so it "
-                  "does not run again on the worker; if it changes an installed module, repeat that in the "
-                  "Executor's initializer")
+        problem = (f"the metaclass or __init_subclass__ of {source.__qualname__} may use both the script's variables "
+                   "and an installed module, so it does not run again on the worker")
+        if not may_skip:
+            raise pickle.PicklingError(f"{problem}; import the classes from an uploaded module, or give the Executor "
+                                       "an initializer that repeats any changes to installed modules")
+        warn_once(f"{problem}; the Executor's initializer must repeat any changes to installed modules")
     return uses_module and not uses_data
 
 
@@ -259,7 +268,7 @@ def find_creator(cls: Any) -> Any:
     return next(base for base in type(cls).__mro__ if issubclass(base, type) and not is_copied(base))
 
 
-def reduce_class(cls: Any) -> Reduction:
+def reduce_class(cls: Any, may_skip_hooks: bool) -> Reduction:
     attributes = {name: value for name, value in vars(cls).items() if not is_slot(cls, name, value)}
     body = {name: attributes.pop(name) for name in NEEDED_AT_CREATION if name in attributes}
     body["__qualname__"] = cls.__qualname__
@@ -274,7 +283,7 @@ def reduce_class(cls: Any) -> Reduction:
     if attributes.pop("_abc_impl", None) is not None:
         virtual_subclasses = [reference() for reference in getattr(abc, "_get_dump")(cls)[0]]
     copied_bases = [base for base in cls.__mro__[1:] if is_copied(base)]
-    runs_hooks = not is_made_from_body(cls) and should_run_hooks(cls)
+    runs_hooks = not is_made_from_body(cls) and should_run_hooks(cls, may_skip_hooks)
     arguments = (internals._get_or_create_tracker_id(cls), type(cls), find_creator(cls), cls.__name__, cls.__bases__,
                  body, copied_bases, list(vars(cls)) if runs_hooks else None)
     methods = take_methods(cls, attributes)
@@ -442,7 +451,14 @@ def needed_only_by_copy(cls: Any) -> list[Any]:
     return values
 
 
+def has_member_attributes(cls: Any) -> bool:
+    """Whether the enum's members have more than a name and a value."""
+    return any(slots_of(member) or vars(member).keys() - SET_BY_ENUM for member in cls._member_map_.values())
+
+
 class Pickler(cloudpickle.CloudPickler):  # type: ignore[misc]
+    may_skip_hooks = True  # see should_run_hooks()
+
     def __init__(self, out: typing.IO[bytes], known_ids: Container[int] = ()) -> None:
         """`known_ids` identifies the values that the reader has already."""
         super().__init__(out)
@@ -456,9 +472,9 @@ class Pickler(cloudpickle.CloudPickler):  # type: ignore[misc]
             if values:
                 TrialPickler(io.BytesIO(), self.known_ids).dump(values)
         except Exception as error:
-            if isinstance(cls, enum.EnumMeta):
-                warn_once(f"the enum {cls.__qualname__} cannot be copied ({error}), so its members get only their "
-                          "names and values on the worker; to keep their attributes, import it from a module")
+            if isinstance(cls, enum.EnumMeta) and has_member_attributes(cls):
+                raise pickle.PicklingError(f"the members of the enum {cls.__qualname__} cannot be copied ({error}); "
+                                           "import it from an installed or uploaded module") from error
             return False
         return True
 
@@ -470,7 +486,7 @@ class Pickler(cloudpickle.CloudPickler):  # type: ignore[misc]
         if issubclass(kind, type) and is_copied(value) and self.can_copy(value):
             if issubclass(kind, enum.EnumMeta):
                 self._copied_enums.add(value)
-            return reduce_class(value)
+            return reduce_class(value, self.may_skip_hooks)
         if issubclass(kind, enum.Enum) and kind in self._copied_enums:
             return reduce_member(value)
         if issubclass(kind, property) and kind.__reduce__ is object.__reduce__:

@@ -3,15 +3,14 @@ from __future__ import annotations
 
 import math
 import os
-import sys
 import time
 from contextlib import suppress
-from encodings.utf_8 import IncrementalDecoder
 from typing import Any, Callable
 
 from . import runner, session
 from .batch import STDERR_TAIL_BYTES
 from .calls import Outcome, read_outcomes
+from .forwarding import Printer
 from .job import Job
 from .transport import Interrupted
 
@@ -31,7 +30,7 @@ class Interpreter:
         self._unparsed = bytearray()
         self._outcome = bytearray()
         self._outcomes: list[Outcome] = []
-        self._decoders = {name: IncrementalDecoder("backslashreplace") for name in ("stdout", "stderr")}
+        self._printer = Printer()
         self._end_at = 0.0  # when to stop waiting for output
 
     def is_running(self) -> bool:
@@ -52,14 +51,9 @@ class Interpreter:
         return bool(self.request(first_call, 1, is_wanted)) or not self.is_running()
 
     def _print(self, stream: str, data: bytes) -> None:
-        text = self._decoders[stream].decode(data)
+        text = self._printer.write(stream, data)
         if stream == "stderr":
             self.stderr_tail = (self.stderr_tail + text)[-STDERR_TAIL_BYTES:]
-        out = getattr(sys, stream)
-        if text and out is not None:
-            encoding = getattr(out, "encoding", None) or "utf-8"
-            with suppress(OSError, ValueError):  # a closed stream must not cost a call its result
-                print(text.encode(encoding, "backslashreplace").decode(encoding), end="", file=out, flush=True)
 
     def _parse_stdout(self) -> None:
         data = self._unparsed

@@ -1,6 +1,7 @@
 """Classes that are hard to copy. python-rebuilt-classes runs this text as part of its main script.
 
 Each entry of CASES is a function without arguments, which returns the same on a worker as in the script.
+Those of REFUSED could not, so they are not sent.
 `installed` stands for a library.
 """
 import collections
@@ -12,11 +13,20 @@ import threading
 import installed
 
 CASES = {}
+REFUSED = {}
 
 
 def case(function):
     CASES[function.__name__] = function
     return function
+
+
+def refused(reason):
+    def record(function):
+        REFUSED[function] = reason
+        return function
+
+    return record
 
 
 # --- what a copy cannot take along ---
@@ -29,13 +39,10 @@ class Format(enum.Enum):
     def __init__(self, text):
         self.codec = struct.Struct(text)
 
-    def width(self):
-        return struct.calcsize(self.value)
 
-
-@case
+@refused("the enum Format")
 def enum_whose_members_cannot_be_pickled():
-    return Format.INT.value, Format("<q").width(), [member.name for member in Format]
+    return getattr(Format.INT, "codec", None) is not None
 
 
 class Guarded(enum.Enum):
@@ -47,7 +54,7 @@ class Resource(Guarded):
     DISK = 1
 
 
-@case
+@refused("the enum Resource")
 def enum_whose_base_makes_the_attributes():
     return Resource.DISK.lock.locked()
 
@@ -63,7 +70,7 @@ class Handler(enum.IntEnum):
 Handler.FIRST.owner = Holder
 
 
-@case
+@refused("the enum Handler")
 def enum_that_refers_to_such_a_class():
     return Handler.FIRST + 1
 
@@ -171,6 +178,10 @@ def hook_that_uses_only_the_standard_library():
     return Dated.lock_type
 
 
-@case
-def hook_whose_variables_hold_the_class():
-    return [Listed] == Listing.children
+@refused("__init_subclass__ of Listing")
+def hook_that_changes_a_library():
+    return [Listed] == Listing.children, installed.TABLE.get("Listed") is Listed
+
+
+def repeat_hook():
+    installed.TABLE["Listed"] = Listed
