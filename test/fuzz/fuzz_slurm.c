@@ -3,6 +3,7 @@
 
 #include "cli/slurm/listings/format.h"
 #include "cli/slurm/mpi/pmi.h"
+#include "cli/slurm/options/foreign_directives.h"
 #include "cli/slurm/options/request.h"
 #include "cli/slurm/options/script.h"
 #include "cli/slurm/runtime/protocol.h"
@@ -12,6 +13,11 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
+static bool is_partition(const char *name)
+{
+	return name[0] == 'a';
+}
+
 /* The supervisor must arrive at the same shape as sbatch. */
 static void check_script(struct bytes input)
 {
@@ -20,8 +26,10 @@ static void check_script(struct bytes input)
 	struct slurm_request request;
 	struct slurm_shape shape, again;
 
-	if (slurm_script_check(script) || slurm_script_parse(script, &options) ||
-	    slurm_request_read(&options, &request) || slurm_request_shape(&request, &shape))
+	if (slurm_script_check(script) || slurm_script_parse(script, &options))
+		return;
+	(void)slurm_foreign_directives_apply(script, &options, is_partition);
+	if (slurm_request_read(&options, &request) || slurm_request_shape(&request, &shape))
 		return;
 	const struct words command = slurm_command_encode(&options);
 

@@ -1,5 +1,4 @@
 /* sbatch: submit a script. */
-#include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -13,11 +12,12 @@
 #include "cli/slurm/commands.h"
 #include "cli/slurm/commands/submit.h"
 #include "cli/slurm/listings/jobs.h"
+#include "cli/slurm/listings/nodes.h"
+#include "cli/slurm/options/foreign_directives.h"
 #include "cli/slurm/options/job_options.h"
 #include "cli/slurm/options/job_variables.h"
 #include "cli/slurm/options/placement.h"
 #include "cli/slurm/options/script.h"
-#include "core/base/bytes_ops.h"
 #include "core/os/fd.h"
 #include "sched/api/jobs.h"
 #include "sched/proto/end_reason.h"
@@ -89,22 +89,24 @@ static int wait_for_job(const struct slurm_options *options, struct id id, uint3
 	return (int)MAX(code, 1);
 }
 
-/* Slurm would translate these. */
-static void warn_of_directives(const struct slurm_options *options, struct bytes script,
-			       const char *prefix)
+static bool is_partition(const char *name)
 {
-	for (struct bytes rest = script; rest.len > 0;) {
-		struct bytes line = bytes_split(rest, '\n', &rest);
+	const struct words names = slurm_partitions_read();
 
-		if (bytes_strip_prefix(&line, bytes_str(prefix)) && line.len > 0 &&
-		    isblank(line.data[0])) {
-			slurm_warn(options,
-				   slurm_printf(
-					   "ignoring the script's %s lines; write them as #SBATCH",
-					   prefix));
-			return;
-		}
-	}
+	return words_contain(&names, name);
+}
+
+static void apply_foreign_directives(struct bytes script, struct slurm_options *options,
+				     const struct slurm_options *line)
+{
+	if (slurm_option(options, "ignore-pbs") || slurm_option(line, "ignore-pbs"))
+		return;
+	const struct words ignored = slurm_foreign_directives_apply(script, options, is_partition);
+
+	if (ignored.count > 0 && !slurm_option(options, "quiet"))
+		slurm_warn(line, slurm_printf("ignoring `%.500s`; write that as #SBATCH, before "
+					      "the first command",
+					      words_join(&ignored, "`, `")));
 }
 
 int sbatch_run(struct slurm_options *line)
@@ -130,15 +132,12 @@ int sbatch_run(struct slurm_options *line)
 		slurm_fail("%s", error);
 		return SLURM_EXIT_BAD_OPTION;
 	}
+	apply_foreign_directives(payload.script, &options, line);
 	slurm_request_override(&options, line);
 	const int code = slurm_prepare_options(&options, &request);
 
 	if (code != 0)
 		return code;
-	if (!slurm_option(&options, "ignore-pbs")) {
-		warn_of_directives(&options, payload.script, "#PBS");
-		warn_of_directives(&options, payload.script, "#BSUB");
-	}
 	options.arguments = line->arguments;
 	if (options.arguments.count == 0)
 		words_add(&options.arguments, slurm_option(line, "wrap") ? "wrap" : "sbatch");

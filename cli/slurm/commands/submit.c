@@ -17,6 +17,7 @@
 #include "cli/format/worker_row.h"
 #include "cli/job/submit/idempotency_key.h"
 #include "cli/slurm/cluster.h"
+#include "cli/slurm/options/job_variables.h"
 #include "cli/slurm/options/placement.h"
 #include "cli/slurm/runtime/account_key.h"
 #include "cli/slurm/runtime/process.h"
@@ -147,7 +148,7 @@ static const char *set_array(struct builder *b)
 }
 
 /* Mail is never a reason to refuse a job. */
-static void set_mail(struct builder *b)
+static const char *set_mail(struct builder *b)
 {
 	const char *type = slurm_option(b->options, "mail-type");
 	const char *user = slurm_option(b->options, "mail-user");
@@ -166,14 +167,12 @@ static void set_mail(struct builder *b)
 		types |= selected;
 	}
 	if (types == 0)
-		return;
-	if (user && strlen(user) > MAIL_USER_MAX) {
-		slurm_warn(b->options,
-			   "no mail will be sent: --mail-user is longer than 255 bytes");
-		return;
-	}
+		return NULL;
+	if (user && strlen(user) > MAIL_USER_MAX)
+		return "--mail-user is longer than 255 bytes";
 	mail_types_format(types, b->spec->mail_type);
 	snprintf(b->spec->mail_user, sizeof(b->spec->mail_user), "%s", user ? user : "");
+	return NULL;
 }
 
 /* The variables of a job that submits another describe the wrong job. */
@@ -267,9 +266,11 @@ static const char *fill_payload(struct builder *b)
 	(void)gethostname(host, sizeof(host));
 	words_add(&payload->environment, slurm_printf("SLURM_SUBMIT_DIR=%s", current));
 	words_add(&payload->environment, slurm_printf("SLURM_SUBMIT_HOST=%s", host));
+	words_add(&payload->environment, SLURM_STRICT_VARIABLE "=1");
 	payload->umask = slurm_umask();
 	randombytes_buf(payload->key, sizeof(payload->key));
 	payload->key_file = (struct slurm_key_file){.path = "", .host = "", .problem = ""};
+	payload->needs_key_file = true;
 	if (!b->spec->nodes && !b->spec->layouts.processes)
 		return NULL;
 	return slurm_account_key_describe(&payload->key_file);
@@ -366,7 +367,8 @@ static const char *build(struct builder *b)
 		slurm_warn(b->options, "--exclusive=user also keeps your other jobs off its nodes");
 		slurm_option_set(b->options, "exclusive", "");
 	}
-	set_mail(b);
+	if (!error)
+		error = set_mail(b);
 	snprintf(b->spec->name, sizeof(b->spec->name), "%s",
 		 slurm_stored_name(slurm_option(b->options, "job-name")));
 	b->spec->on_lost =

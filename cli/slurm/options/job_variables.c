@@ -22,8 +22,9 @@ enum scope {
 /* Of two variables for one option, the later wins. */
 struct variable {
 	const char *name;
-	const char *option; /* NULL if the variable is ignored */
+	const char *option; /* NULL if the variable is ignored or refused */
 	enum scope scope;
+	bool is_refused; /* ignoring it would change what runs, or where */
 };
 
 /* After SBATCH_ or SALLOC_. */
@@ -67,8 +68,8 @@ static const struct variable allocation_variables[] = {
 	{"WCKEY", .option = "wckey"},
 	{.name = "BATCH"},
 	{.name = "BELL"},
-	{.name = "BURST_BUFFER"},
-	{.name = "CONTAINER"},
+	{"BURST_BUFFER", .is_refused = true},
+	{"CONTAINER", .is_refused = true},
 	{.name = "CORE_SPEC"},
 	{.name = "IMMEDIATE"},
 	{.name = "KILL_CMD"},
@@ -132,21 +133,21 @@ static const struct variable srun_variables[] = {
 	{"SLURM_WCKEY", .option = "wckey"},
 	{"SLURM_REMOTE_CWD", .option = "chdir"},
 	{"SLURM_WORKING_DIR", .option = "chdir"},
-	{.name = "SLURM_BCAST"},
-	{.name = "SLURM_BURST_BUFFER"},
+	{"SLURM_BCAST", .is_refused = true},
+	{"SLURM_BURST_BUFFER", .is_refused = true},
 	{.name = "SLURM_CORE_SPEC"},
-	{.name = "SLURM_EPILOG"},
+	{"SLURM_EPILOG", .is_refused = true},
 	{.name = "SLURM_IMMEDIATE"},
 	{"SLURM_NNODES", .scope = UNLESS_FROM_JOB}, /* Slurm ignores it too, despite its manual */
 	{.name = "SLURM_NO_KILL"},
 	{.name = "SLURM_POWER"},
-	{.name = "SLURM_PROLOG"},
+	{"SLURM_PROLOG", .is_refused = true},
 	{.name = "SLURM_SEND_LIBS"},
 	{.name = "SLURM_SPREAD_JOB"},
-	{.name = "SLURM_TASK_EPILOG"},
-	{.name = "SLURM_TASK_PROLOG"},
+	{"SLURM_TASK_EPILOG", .is_refused = true},
+	{"SLURM_TASK_PROLOG", .is_refused = true},
 	{.name = "SLURM_THREAD_SPEC"},
-	{.name = "SRUN_CONTAINER"},
+	{"SRUN_CONTAINER", .is_refused = true},
 	{0},
 };
 
@@ -155,7 +156,7 @@ static const struct variable step_variables[] = {{"SLURM_STEP_GRES", .option = "
 
 static const struct variable common_variables[] = {{"SLURM_CLUSTERS", .option = "clusters"},
 						   {.name = "SLURM_EXIT_ERROR"},
-						   {.name = "SLURM_HOSTFILE"},
+						   {"SLURM_HOSTFILE", .is_refused = true},
 						   {0}};
 
 /* Compares with the variables that the supervisor has stored beside the allocation. */
@@ -185,8 +186,15 @@ static bool is_in_scope(const char *name, enum scope scope)
 	return scope == UNLESS_FROM_JOB && script_has_changed(name);
 }
 
-static void read_table(const struct variable *table, const char *prefix,
-		       const struct slurm_options *line, struct slurm_options *out)
+/* A job that was accepted without this check must not fail for it. */
+static bool may_refuse(void)
+{
+	return !getenv(SLURM_ALLOCATION_VARIABLE) || getenv(SLURM_STRICT_VARIABLE);
+}
+
+/* Returns NULL or an error message. */
+static const char *read_table(const struct variable *table, const char *prefix,
+			      const struct slurm_options *line, struct slurm_options *out)
 {
 	for (const struct variable *variable = table; variable->name; variable++) {
 		const char *name = slurm_printf("%s%s", prefix, variable->name);
@@ -196,9 +204,14 @@ static void read_table(const struct variable *table, const char *prefix,
 			continue;
 		if (variable->option)
 			slurm_option_set_from_variable(out, variable->option, name, value);
+		else if (value[0] && variable->is_refused && may_refuse())
+			return slurm_printf("the variable %s is not supported; unset it to run "
+					    "without its effect",
+					    name);
 		else if (value[0])
 			slurm_warn(line, slurm_printf("ignoring the variable %s", name));
 	}
+	return NULL;
 }
 
 static const char *apply_umask(void)
@@ -221,16 +234,16 @@ const char *slurm_apply_variables(struct slurm_options *line)
 {
 	struct slurm_options options = {.table = line->table, .command = line->command};
 	const bool is_srun = strcmp(line->command, "srun") == 0;
+	const char *prefix = strcmp(line->command, "sbatch") == 0 ? "SBATCH_" : "SALLOC_";
+	const char *error = read_table(common_variables, "", line, &options);
 
-	read_table(common_variables, "", line, &options);
-	if (is_srun)
-		read_table(srun_variables, "", line, &options);
-	else
-		read_table(allocation_variables,
-			   strcmp(line->command, "sbatch") == 0 ? "SBATCH_" : "SALLOC_", line,
-			   &options);
-	if (is_srun && getenv(SLURM_ALLOCATION_VARIABLE))
-		read_table(step_variables, "", line, &options);
+	if (!error)
+		error = is_srun ? read_table(srun_variables, "", line, &options)
+				: read_table(allocation_variables, prefix, line, &options);
+	if (!error && is_srun && getenv(SLURM_ALLOCATION_VARIABLE))
+		error = read_table(step_variables, "", line, &options);
+	if (error)
+		return error;
 	if (is_srun && getenv("SLURM_NPROCS")) /* layout.c reads only the newer name */
 		(void)setenv("SLURM_NTASKS", getenv("SLURM_NPROCS"), 0);
 	slurm_request_override(&options, line);

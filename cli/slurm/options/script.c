@@ -25,7 +25,7 @@ struct bytes slurm_script_normalize(struct bytes text)
 }
 
 /* As in a shell, except that a backslash also escapes between single quotes. */
-static const char *split_directive(const char *line, struct words *out)
+const char *slurm_script_split_directive(const char *line, struct words *out)
 {
 	char *end = slurm_allocate(strlen(line) + 1, 1);
 
@@ -65,7 +65,7 @@ static const char *check_characters(const char *word)
 static const char *parse_directive(const char *line, struct slurm_options *options)
 {
 	struct words words = {0};
-	const char *error = split_directive(line, &words);
+	const char *error = slurm_script_split_directive(line, &words);
 
 	for (uint32_t i = 0; !error && i < words.count; i++)
 		error = check_characters(words.items[i]);
@@ -91,13 +91,19 @@ const char *slurm_script_check(struct bytes script)
 		       : NULL;
 }
 
+bool slurm_script_is_command(struct bytes line)
+{
+	const struct bytes trimmed = bytes_trim(line, BLANKS);
+
+	return trimmed.len > 0 && trimmed.data[0] != '#';
+}
+
 const char *slurm_script_parse(struct bytes script, struct slurm_options *options)
 {
 	for (uint32_t number = 1; script.len > 0; number++) {
 		struct bytes line = bytes_split(script, '\n', &script);
-		const struct bytes trimmed = bytes_trim(line, BLANKS);
 
-		if (trimmed.len > 0 && trimmed.data[0] != '#')
+		if (slurm_script_is_command(line))
 			break;
 		if (!bytes_strip_prefix(&line, BYTES("#SBATCH")))
 			continue;

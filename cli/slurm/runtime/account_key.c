@@ -144,7 +144,7 @@ const char *slurm_account_key_describe(struct slurm_key_file *out)
 
 	if (problem && is_named)
 		return problem;
-	/* A home may be missing, be another's as under sudo, or ignore modes. The job then warns if
+	/* A home may be missing, be another's as under sudo, or ignore modes. The job then fails if
 	 * that matters. */
 	if (problem) {
 		out->problem = problem;

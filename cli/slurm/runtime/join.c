@@ -26,6 +26,8 @@ struct joiner {
 	uint8_t key[SLURM_KEY_SIZE];
 	struct slurm_account_key account;
 	bool is_strict;
+	bool lacks_key; /* which the job needs. The node joins only so that the first can report that */
+	const char *keyless_peer;  /* the name of such a node, or NULL */
 	bool is_proven[STEPS_MAX]; /* by rank */
 };
 
@@ -155,6 +157,28 @@ static int refuse(struct slurm_join *join, uint32_t rank)
 	return slurm_fail("%s", join->refusal);
 }
 
+static const char *describe_missing_key(const struct joiner *j)
+{
+	const struct slurm_key_file *file = &j->join->payload->key_file;
+
+	if (file->problem[0])
+		return slurm_printf("it was submitted without a usable key file (%s)",
+				    file->problem);
+	if (!file->path[0])
+		return "it was submitted without a key file";
+	return slurm_printf("%s %s %s", getenv("SLURMD_NODENAME"), j->account.lack, file->path);
+}
+
+static int refuse_without_key(struct slurm_join *join, const char *cause)
+{
+	join->refusal = slurm_printf("the job's nodes cannot authenticate each other, because %s; "
+				     "set " SLURM_KEY_VARIABLE
+				     " to a path that you share with all workers, or to `none` if "
+				     "you trust their agents",
+				     cause);
+	return slurm_fail("%s", join->refusal);
+}
+
 /* --- The first node --- */
 
 static void admit(struct joiner *j, struct slurm_connection *peer)
@@ -167,9 +191,10 @@ static void admit(struct joiner *j, struct slurm_connection *peer)
 	if (!slurm_receive(peer, &message))
 		return;
 	const uint32_t rank = message.number;
+	const bool is_join = message.type == SLURM_JOIN || message.type == SLURM_JOIN_WITHOUT_KEY;
 
-	if (message.type != SLURM_JOIN || rank == 0 || rank >= join->node_count ||
-	    join->peers[rank].fd >= 0 || !slurm_allocation_decode(message.body, &joining)) {
+	if (!is_join || rank == 0 || rank >= join->node_count || join->peers[rank].fd >= 0 ||
+	    !slurm_allocation_decode(message.body, &joining)) {
 		slurm_close(peer);
 		return;
 	}
@@ -179,6 +204,8 @@ static void admit(struct joiner *j, struct slurm_connection *peer)
 	join->allocation->node_count++;
 	j->is_proven[rank] = has_proof(j, peer, &joining);
 	join->owes_verdict[rank] = !j->is_proven[rank];
+	if (message.type == SLURM_JOIN_WITHOUT_KEY)
+		j->keyless_peer = joining.nodes[0].name;
 }
 
 static int await_peers(struct joiner *j)
@@ -234,6 +261,12 @@ static int lead(struct joiner *j)
 {
 	if (await_peers(j) != 0)
 		return 1;
+	if (j->lacks_key)
+		return refuse_without_key(j->join, describe_missing_key(j));
+	if (j->keyless_peer)
+		return refuse_without_key(j->join, slurm_printf("%s does not have the key file %s",
+								j->keyless_peer,
+								j->join->payload->key_file.path));
 	const uint32_t unproven = find_unproven_peer(j);
 
 	randombytes_buf(j->join->allocation->key, SLURM_KEY_SIZE);
@@ -272,17 +305,35 @@ static int judge_unproven_first_node(const struct joiner *j)
 	return 1;
 }
 
+/* Returns false if it should be tried again. A node without the key gets no answer. */
+static bool ask_to_join(const struct joiner *j, struct slurm_message *answer)
+{
+	struct slurm_connection *first = &j->join->peers[0];
+
+	if (j->lacks_key)
+		return send_allocation(j, first, SLURM_JOIN_WITHOUT_KEY);
+	return send_allocation(j, first, SLURM_JOIN) && slurm_receive(first, answer);
+}
+
+static int leave_without_key(const struct joiner *j)
+{
+	(void)refuse_without_key(j->join, describe_missing_key(j));
+	/* Our exit ends the job, so let the first node write the script's error file and exit. */
+	poll(&(struct pollfd){.fd = j->join->peers[0].fd, .events = POLLIN}, 1, JOIN_TIMEOUT_MS);
+	return 1;
+}
+
 static int follow(struct joiner *j)
 {
 	struct retry retry = retry_within(RETRY_LOCAL, JOIN_TIMEOUT_MS);
 	struct slurm_join *join = j->join;
 	struct slurm_connection *first = &join->peers[0];
-	struct slurm_message message;
+	struct slurm_message message = {0};
 	const int64_t start_ms = monotonic_ms();
 	uint32_t choice = 0;
 
 	while (!slurm_try_connect(first, slurm_join_address(join->first_address, choice), j->key) ||
-	       !send_allocation(j, first, SLURM_JOIN) || !slurm_receive(first, &message)) {
+	       !ask_to_join(j, &message)) {
 		if (!retry_wait(&retry))
 			return slurm_fail(
 				"cannot connect to the job's first node at %s: %s",
@@ -291,6 +342,8 @@ static int follow(struct joiner *j)
 		if (monotonic_ms() - start_ms > OTHER_PORTS_AFTER_MS)
 			choice = (choice + 1) % SLURM_PORT_CHOICES;
 	}
+	if (j->lacks_key)
+		return leave_without_key(j);
 	if (message.type != SLURM_ALLOCATION ||
 	    !slurm_allocation_decode(message.body, join->allocation) ||
 	    join->allocation->node_count != join->node_count)
@@ -304,23 +357,16 @@ static int follow(struct joiner *j)
 static const char *find_exposure(const struct joiner *j)
 {
 	const struct slurm_join *join = j->join;
-	const struct slurm_node *nodes = join->allocation->nodes;
-	const char *path = join->payload->key_file.path;
 	const uint32_t peer = join->rank == 0 ? find_unproven_peer(j) : 0;
 
 	if (peer == join->rank || j->is_proven[peer])
 		return NULL;
-	if (join->payload->key_file.problem[0])
-		return slurm_printf("it was submitted without a usable key file (%s)",
-				    join->payload->key_file.problem);
-	if (!path[0])
-		return "it was submitted without a key file";
 	if (!j->account.path)
-		return slurm_printf("%s %s %s", nodes[join->rank].name, j->account.lack, path);
+		return describe_missing_key(j);
 	return slurm_printf(
 		"%s does not have the key file %s, has a different one, or does not run jobs as "
 		"their submitters",
-		nodes[peer].name, path);
+		join->allocation->nodes[peer].name, join->payload->key_file.path);
 }
 
 int slurm_join(struct slurm_join *join)
@@ -329,18 +375,22 @@ int slurm_join(struct slurm_join *join)
 	const bool is_launched = getenv("LOGNAME") != NULL;
 	const struct slurm_key_file *file = &join->payload->key_file;
 	const bool uses_key = is_launched || file->use == SLURM_KEY_REQUIRED;
+	const bool is_protected = is_launched && file->use != SLURM_KEY_DECLINED;
+	const bool needs_key =
+		is_protected && join->payload->needs_key_file && join->node_count > 1;
 	const char *job = getenv("WITAN_JOB");
 	struct joiner j = {.join = join};
 	const char *error = uses_key ? slurm_account_key_find(file, &j.account) : NULL;
 
 	if (error)
 		return slurm_fail("%s", error);
-	j.is_strict = j.account.is_shared;
+	j.lacks_key = needs_key && !j.account.path;
+	j.is_strict = needs_key || j.account.is_shared;
 	crypto_generichash(j.key, sizeof(j.key), (const uint8_t *)job, strlen(job),
 			   join->payload->key, SLURM_KEY_SIZE);
 	const int code = join->rank == 0 ? lead(&j) : follow(&j);
 
-	if (code == 0 && is_launched && file->use != SLURM_KEY_DECLINED)
+	if (code == 0 && is_protected)
 		join->exposure = find_exposure(&j);
 	sodium_memzero(&j, sizeof(j));
 	return code;

@@ -11,8 +11,8 @@
  * 2. With several nodes, each side of a join proves the account's key (account_key.h), by a hash
  *    of its sending key under it. That includes an X25519 secret, so the proof is worthless on
  *    another connection, and an agent in the middle can only pass on what it cannot read.
- * 3. A node looks for the key only if the launcher started it, or the job names the file. It is strict
- *    if it finds the key in a shared directory. That depends only on the payload and on the account's
+ * 3. A node looks for the key only if the launcher started it, or the job names the file. It then fails
+ *    without the key, and is strict with it. That depends only on the payload and on the account's
  *    files, never on what a peer says. A strict node gives a usable step key only to proven peers, and
  *    takes one only from a proven peer.
  * 4. A supervisor that lacks the key has no proof, and an agent can claim to be one. A strict
@@ -23,8 +23,10 @@
  * 5. A first node starts the script only after the verdict of each peer without a proof, so that a
  *    refusal does not interrupt it.
  *
- * A node that is not strict accepts any peer that has the payload's key. If it has the account's key,
- * as the submitting machine may on its own disk, the strict nodes that trust it are open too. */
+ * A node that is not strict accepts any peer that has the payload's key. A stored payload may lack
+ * `needs_key_file`. Its nodes go on without the key, and are strict only if they find it in a shared
+ * directory. If a node that is not strict has the account's key, as the submitting machine may on its
+ * own disk, the strict nodes that trust it are open too. */
 #pragma once
 
 #include "cli/slurm/runtime/listener.h"

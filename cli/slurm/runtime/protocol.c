@@ -74,7 +74,8 @@ CODEC_TABLE(payload, slurm_payload,
 			    FIELD_FIXED(key_file.fingerprint),
 			    FIELD_CUSTOM(key_file.problem, string)),
 	    FIELDS_OPTIONAL(FIELD_CUSTOM(rlimits, rlimits)),
-	    FIELDS_OPTIONAL(FIELD_U32(unused)));
+	    FIELDS_OPTIONAL(FIELD_U32(unused)),
+	    FIELDS_OPTIONAL(FIELD_BOOL(needs_key_file)));
 
 struct bytes slurm_payload_encode(const struct slurm_payload *payload)
 {

@@ -45,6 +45,7 @@ enum slurm_message_type {
 	SLURM_GATHERED, /* from srun: the same of all nodes. The next waits for an empty answer */
 	SLURM_RESIZE,   /* from srun: a new terminal_size */
 	SLURM_WARNINGS, /* to srun: SLURM_ALL_TASKS. Lines to print if the step fails */
+	SLURM_JOIN_WITHOUT_KEY, /* as SLURM_JOIN, from a node that needs the account's key but lacks it */
 };
 
 /* The body of a SLURM_SIGNAL for the script that is also for its children. */
@@ -100,6 +101,9 @@ struct slurm_payload {
 	/* Written as 0. Stored payloads with fewer fields keep old rules for dependencies; see
 	 * sched/old_data/slurm_dependencies.h. */
 	uint32_t unused;
+	/* If the job has several nodes, those that the launcher starts must have the account's key,
+	 * unless it is declined. Absent in older records, whose jobs go on without it. */
+	bool needs_key_file;
 };
 
 /* UPGRADE_FROM(0.6.0): its srun tests this. Delete it, and the field `version`. */

@@ -6,7 +6,7 @@
 #include <sys/param.h>
 #include <sys/resource.h>
 
-#include "cli/slurm/runtime/job_log.h"
+#include "cli/base/fail.h"
 
 #define ALL_RLIMITS ((1u << SLURM_RLIMIT_COUNT) - 1)
 
@@ -66,10 +66,11 @@ void slurm_rlimits_apply(const struct slurm_rlimits *limits)
 			continue;
 		if (!limits->is_requested)
 			wanted = MAX(wanted, own.rlim_cur);
+		/* As in Slurm, the job goes on, and its own standard error says so. */
 		if (limits->is_requested && wanted > own.rlim_max)
-			slurm_job_log_warn("cannot propagate %s: the hard limit on %s is %llu",
-					   known[i].name, getenv("SLURMD_NODENAME"),
-					   (unsigned long long)own.rlim_max);
+			fail(0, "warning: cannot propagate %s: the hard limit on %s is %llu",
+			     known[i].name, getenv("SLURMD_NODENAME"),
+			     (unsigned long long)own.rlim_max);
 		own.rlim_cur = MIN(wanted, own.rlim_max);
 		(void)setrlimit(known[i].resource, &own);
 	}
