@@ -68,7 +68,7 @@ static void add_compound(struct buffer *text, const struct job_attribute *a,
 		add_dependencies(text, spec->dependencies, true);
 	else if (strcmp(a->name, "input") == 0)
 		job_attributes_lines_cell(text, files->inputs.text);
-	else if (strcmp(a->name, "download_optional") == 0 && spec->optional_downloads > 0)
+	else if (strcmp(a->name, "download_optional") == 0 && required.len < files->download.len)
 		job_attributes_lines_cell(text, bytes_of(files->download.data + required.len,
 							 files->download.len - required.len));
 	else if (strcmp(a->name, "upload") == 0 && files->upload.size > 0)

@@ -65,6 +65,7 @@ ATTRIBUTES = {
     "max_failures": [None, 1],
     "kind": [None, "control"],
     "download": [None, "results"],
+    "download_optional": [None, "absent"],
     "input": [None, "produced"],
     "replicate": [None, True],
     "checkpoint": [None, "state"],

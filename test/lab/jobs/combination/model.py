@@ -132,7 +132,8 @@ def account(job, owner):
 def start_directory(job):
     if job["workdir"]:
         return job["workdir"]
-    uses_directory = ("upload", "upload_id", "input", "download", "checkpoint", "steps", "directory")
+    uses_directory = ("upload", "upload_id", "input", "download", "download_optional", "checkpoint", "steps",
+                      "directory")
     return "/job" if any(job[name] for name in uses_directory) else "/start"
 
 
@@ -271,7 +272,8 @@ def may_skip_second_element(job):
 def record(job, times):
     """The attributes that GET /v1/jobs/ID repeats."""
     fields = {"kind": job["kind"], "priority": job["priority"] or 0, "on_lost": job["on_lost"] or "restart",
-              "run_as": job["user"], "checkpoint": job["checkpoint"], "download": job["download"],
+              "run_as": job["user"], "checkpoint": job["checkpoint"],
+              "download": " ".join(filter(None, (job["download"], job["download_optional"]))) or None,
               "group": job["group"] and job["account"], "timeout_ms": times.job_timeout and 1000 * times.job_timeout,
               "limits": {"memory_bytes": job["memory"], "cpu_percent": job["cpu"] and 100 * job["cpu"],
                          "processes": job["processes"]}}

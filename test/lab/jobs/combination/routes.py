@@ -86,7 +86,7 @@ def as_fields(case, values):
                 field = "array.indexes"
             case "cpu" | "reserve_cpu":
                 value = int(100 * value)
-            case "mount" | "download" | "input" | "after" | "after_ok":
+            case "mount" | "download" | "download_optional" | "input" | "after" | "after_ok":
                 value = [value]
             case "each_line" | "each_row":
                 value = (case.folder / value).read_text()

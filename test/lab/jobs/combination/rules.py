@@ -55,7 +55,7 @@ REFUSED = [
     Rule("pause_before", beside=SET, pause_before=SET),
     Rule("preemptible", preemptible=SET, on_lost="fail"),
     Rule("preemptible", preemptible=SET, beside=SET),
-    Rule("download", replicate=SET, download=None),
+    Rule("download", replicate=SET, download=None, download_optional=None),
     Rule("mail.type", mail_user=SET, mail_type=None, route=NOT_SBATCH),
     Rule("warn.before", warn_signal=SET, warn_before=None),
     Rule("timeout", warn_before=SET, timeout=None, step_timeout=None, limits=NO_OWNER_TIMEOUT, route=NOT_SBATCH),

@@ -72,7 +72,9 @@ static void check_scalar(const struct job_attribute *a)
 	const char *value =
 		a->scope == OF_JOB ? shown(&job, a->name, true) : shown_for_step(&step, a->name);
 
-	if (a->type == ATTRIBUTE_TEXT)
+	if (strcmp(a->name, "optional_downloads") == 0)
+		assert_string_equal(value, "");
+	else if (a->type == ATTRIBUTE_TEXT)
 		assert_string_equal(value, strcmp(a->name, "terminal") == 0 ? "" : "a=b");
 	else if (a->type == ATTRIBUTE_BOOL)
 		assert_string_equal(value, strcmp(a->name, "awaits_pulls") == 0 ? "" : "yes");
@@ -101,13 +103,14 @@ static struct job job_with_everything(void)
 				   .array = {.first = 1, .last = 3, .step = 1},
 				   .lines.count = 3,
 				   .layouts = {4, 1, 3, false},
+				   .optional_downloads = 1,
 				   .mail_user = "ann@example.org"}};
 
 	job.spec.exec_options.secrets = BYTES("\222\243KEY\304\002pw");
 	job.spec.exec_options.image.mounts = BYTES("\221\245/a:/b");
 	job.spec.exec_options.files = (struct job_files){.upload.size = 5,
 							 .input.size = 6,
-							 .download = BYTES("a\nb\n"),
+							 .download = BYTES("a\nb\nc\n"),
 							 .inputs.text = BYTES("n3:out\n")};
 	return job;
 }
@@ -132,6 +135,7 @@ static void every_compound_attribute_is_shown(void **state)
 						  {"each", ""},
 						  {"row_files", ""},
 						  {"download", "a b"},
+						  {"download_optional", "c"},
 						  {"input", "n3:out"},
 						  {"after", "n1"},
 						  {"after_ok", "n2"},
