@@ -147,13 +147,13 @@ int command_send_files(struct command_context *ctx, struct submission *submissio
 int command_send_submission(struct command_context *ctx, struct submission *submission,
 			    struct id *job)
 {
+	if (id_is_none(ctx->terminal))
+		submission->input = standard_input_for_job(ctx->line, ctx->input_session);
 	const int code = submission_send(submission, ctx->client, job);
 
 	if (code != EXIT_OK)
 		return explain_input_option(ctx->line, code);
 	file_options_save_origin(ctx->line, &submission->uploads, *job);
 	job_sources_save(*job, submission->uploads.job_file, &submission->line_file);
-	if (id_is_none(ctx->terminal))
-		standard_input_warn_if_unread(ctx->line);
 	return EXIT_OK;
 }

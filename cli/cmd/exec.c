@@ -415,9 +415,10 @@ static int run_exec(struct command_context *ctx)
 					       &exec.submission.spec.exec_options.files);
 	if (code == EXIT_OK) {
 		exec.started_ms = monotonic_ms();
-		standard_input_warn_if_unread(ctx->line);
+		exec.submission.spec.input = standard_input_for_job(ctx->line, id_none);
 		code = follow_tasks(&exec);
-		standard_input_warn_if_unread(ctx->line); /* a slow writer may have caught up */
+		if (code == EXIT_ERROR && exec.submission.spec.input.is_withheld)
+			standard_input_advise();
 	}
 	for (uint32_t i = 0; i < exec.task_count; i++)
 		exec_task_fini(&exec.tasks[i]);

@@ -15,6 +15,7 @@
 #include "cli/job/sweep/failed_elements.h"
 #include "cli/job/sweep/sweep.h"
 #include "cli/session/attach.h"
+#include "cli/session/input_sender.h"
 #include "cli/session/open.h"
 #include "cli/session/terminal_job.h"
 
@@ -203,6 +204,8 @@ static int follow_to_end(struct run *run, bool report_progress, bool label_ranks
 		gather_mention(ctx->line, job);
 	if (result.is_array && result.state == JOB_FAILED && !result.stdout_closed)
 		failed_elements_report(c, job, directory, rerun_advice_for(run));
+	if (result.may_lack_input && !result.stdout_closed)
+		standard_input_advise();
 	if (!result.stdout_closed && download_code != EXIT_INTERRUPTED)
 		run->state = result.state;
 	if (download_code == EXIT_OK || code != EXIT_OK)
@@ -344,13 +347,24 @@ static int print_kept_rows(const struct run *run)
 	return output.is_incomplete ? EXIT_RUN_FAILED : EXIT_OK;
 }
 
-static int follow(struct run *run, struct session_address *terminal)
+static int follow_with_input(struct run *run, const struct session_address *address)
 {
-	if (terminal)
-		return follow_terminal(run, terminal);
-	const int code = id_is_none(run->job) ? print_kept_rows(run) : follow_output(run);
+	const struct command_context *ctx = run->ctx;
+	const pid_t sender = input_sender_start(ctx->client, ctx->config, run->job, address);
+	const int code = follow_output(run);
 
-	standard_input_warn_if_unread(run->ctx->line); /* a slow writer may have caught up */
+	input_sender_stop(sender);
+	return code;
+}
+
+static int follow(struct run *run, const struct session_address *input)
+{
+	int code;
+
+	if (id_is_none(run->job))
+		code = print_kept_rows(run);
+	else
+		code = input ? follow_with_input(run, input) : follow_output(run);
 	return run->sweep->is_resumed ? report_rows_left(&run->sweep->plan, code) : code;
 }
 
@@ -362,22 +376,26 @@ static int run_job(struct command_context *ctx)
 	struct session_address address;
 	struct submission submission;
 
-	if (!on_terminal && option_is_set(ctx->line, "--disconnect-timeout"))
-		return fail(EXIT_USAGE, "--disconnect-timeout requires --pty");
-	int code = on_terminal ? session_address_init(&address, ctx->line) : EXIT_OK;
+	int code = session_address_init(&address, ctx->line);
 
 	if (code != EXIT_OK)
 		return code;
 	if (on_terminal)
 		ctx->terminal = session_id_of(address.key.public_key);
+	else
+		ctx->input_session = session_id_of(address.key.public_key);
 	code = command_prepare_submission(ctx, &submission);
 	if (code == EXIT_OK)
 		code = sweep_open(&sweep, ctx->line, &submission);
 	if (code == EXIT_OK)
 		code = submit(&run);
+	const bool serves_input = submission.input.session[0];
+
 	submission_fini(&submission);
-	if (code == EXIT_OK)
-		code = follow(&run, on_terminal ? &address : NULL);
+	if (code == EXIT_OK && on_terminal)
+		code = follow_terminal(&run, &address);
+	else if (code == EXIT_OK)
+		code = follow(&run, serves_input ? &address : NULL);
 	else if (code ==
 		 EXIT_ERROR) /* scripts must be able to tell this from a job that exited with 1 */
 		code = EXIT_RUN_FAILED;
@@ -396,8 +414,9 @@ const struct command run_command = {
 		"code, or with 125 if there is none or the output is incomplete. SIGTERM "
 		"and Ctrl-C cancel the job; on "
 		"a terminal, Ctrl-C asks first.\n"
-		"The job starts in an empty directory, with empty stdin, unless you use --upload "
-		"or --stdin. No shell is involved: use "
+		"The job starts in an empty directory, unless you use --upload. It can read a pipe "
+		"or file on standard input; an array or a multi-node job needs --stdin for that. "
+		"No shell is involved: use "
 		"`sh -c` for pipes and variables.\n"
 		"With a job file or a service, only --set, --at, --key and --no-wait apply, "
 		"and with a job file also --after, --after-ok, --input, --upload, --download and "

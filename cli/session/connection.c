@@ -44,6 +44,7 @@ static uint64_t send_request(struct client *c, const struct session_address *add
 		input_key_tag_close(&address->key, tag);
 		request.segment.auth = bytes_of(tag, sizeof(tag));
 	}
+	request.helper = address->helper;
 	request.job = address->attempt.job;
 	memcpy(request.key, address->key.public_key, sizeof(request.key));
 	request.timeout_ms = address->timeout_ms;
@@ -82,10 +83,13 @@ int session_probe(struct client *c, struct session_address *address, bool *may_a
 			snprintf(c->error, sizeof(c->error), "the worker does not answer");
 		return EXIT_TIMEOUT;
 	}
-	if (response.code != EXIT_OK)
+	if (response.code != EXIT_OK) {
 		copy_error(c, &response);
-	else if (session_segment_decode(response.body, &answer) == OK)
+	} else if (session_segment_decode(response.body, &answer) == OK) {
 		input_key_agree(&address->key, answer.auth);
+		if (address->key.agreed)
+			address->helper = session_id_of(answer.auth.data);
+	}
 	*may_appear = client_is_retryable(response.code) || response.kind == RPC_ERROR_NOT_FOUND;
 	return response.code;
 }
@@ -152,7 +156,8 @@ static void schedule_retry(struct session_connection *s)
 		s->code = EXIT_RUN_FAILED;
 	} else if (failing_ms >= REPORT_LOSS_MS && !s->reported_loss) {
 		s->reported_loss = true;
-		fprintf(stderr, "witan: %s; reconnecting%s", s->client->error, s->newline);
+		if (!s->is_quiet)
+			fprintf(stderr, "witan: %s; reconnecting%s", s->client->error, s->newline);
 	}
 }
 
@@ -214,7 +219,7 @@ static void handle_response(struct session_connection *s, uint64_t request_id,
 	s->wanted = segment.data.len >= BULK_MIN_BYTES ? SESSION_WAITING_MAX : 1;
 	if (!is_current)
 		return;
-	if (s->reported_loss)
+	if (s->reported_loss && !s->is_quiet)
 		fprintf(stderr, "witan: reconnected%s", s->newline);
 	s->reported_loss = false;
 	s->failing_since_ms = 0;

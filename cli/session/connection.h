@@ -17,6 +17,7 @@ struct session_connection {
 	struct session_address address;
 	struct channels channels;
 	const char *newline; /* for messages on stderr */
+	bool is_quiet;       /* print no such messages */
 	uint64_t generation;
 	uint64_t first_request_id; /* of this generation */
 	uint32_t outstanding;

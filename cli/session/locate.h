@@ -10,6 +10,7 @@ struct session_address {
 	struct input_key key;
 	struct attempt attempt;
 	struct id worker;
+	struct id helper; /* the id of its key, once it has answered */
 	uint32_t timeout_ms;
 };
 

@@ -110,7 +110,8 @@ struct spawn_request {
 	bool is_early;      /* the parts of the upload are passed later */
 	bool is_wrapped;    /* `argv` executes IMAGE_HELPER_PATH */
 	bool has_image, uses_image_cache;
-	bool reads_deadline; /* see core/os/deadline_notice.h */
+	bool withholds_input; /* reading standard input fails, instead of finding it empty */
+	bool reads_deadline;  /* see core/os/deadline_notice.h */
 
 	struct id job;
 	uint32_t step, attempt;

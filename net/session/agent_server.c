@@ -25,6 +25,7 @@ void agent_server_init(struct agent_server *s, struct channels *channels, int li
 				   .last_request_us = clock_now_us(),
 				   .timeout_ms = FIRST_REQUEST_TIMEOUT_MS};
 	input_key_init(&s->key);
+	s->id = session_id_of(s->key.public_key);
 	frame_reader_init(&s->frames);
 	buffer_init(&s->response, FRAME_MAX);
 }
@@ -82,11 +83,19 @@ static void respond(struct agent_server *s, uint64_t request_id, struct session_
 	send_response(s, request_id);
 }
 
+static void refuse_as(struct agent_server *s, uint64_t request_id, uint8_t code,
+		      enum rpc_error_kind kind, const char *error)
+{
+	const struct rpc_response response = {
+		.code = code, .kind = kind, .error = bytes_str(error)};
+
+	must_ok(rpc_response_encode(&response, &s->response));
+	send_response(s, request_id);
+}
+
 static void refuse(struct agent_server *s, uint64_t request_id, uint8_t code, const char *error)
 {
-	must_ok(rpc_response_encode(&(struct rpc_response){.code = code, .error = bytes_str(error)},
-				    &s->response));
-	send_response(s, request_id);
+	refuse_as(s, request_id, code, RPC_ERROR_OTHER, error);
 }
 
 static void answer_oldest(struct agent_server *s, struct session_segment segment)
@@ -138,6 +147,9 @@ static void handle_frame(struct agent_server *s, const struct frame *frame)
 
 	if (session_request_decode(frame->body, &request) != OK)
 		refuse(s, frame->request_id, EXIT_USAGE, "the request could not be read");
+	else if (!id_is_none(request.helper) && !id_equal(request.helper, s->id))
+		refuse_as(s, frame->request_id, EXIT_ERROR, RPC_ERROR_NOT_FOUND,
+			  "the session has ended");
 	else if (request.close && s->channels->close_is_tagged &&
 		 !input_key_verify_close(&s->key, request.segment.auth))
 		refuse(s, frame->request_id, EXIT_DENIED, "only its client can close a session");

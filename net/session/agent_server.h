@@ -19,6 +19,7 @@ struct agent_server {
 	struct channels *channels;
 	struct session_spec spec;
 	struct input_key key;
+	struct id id; /* of that key */
 	enum client_state client;
 	int listen_fd;
 	int fd; /* -1 while the agent is not connected */

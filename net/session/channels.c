@@ -260,7 +260,10 @@ static size_t write_some(struct channels *c, struct channel *channel, struct byt
 		n = write(channel->write_fd, data.data, data.len);
 	if (n < 0 && errno != EAGAIN && errno != EINTR)
 		fail_write(c, channel);
-	return n > 0 ? (size_t)n : 0;
+	if (n <= 0)
+		return 0;
+	c->written += (size_t)n;
+	return (size_t)n;
 }
 
 static void grant_credit(struct channels *c, struct channel *channel)

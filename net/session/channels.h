@@ -58,6 +58,7 @@ struct channels {
 	uint32_t count;
 	size_t window_sum;
 	struct buffer control; /* records that wait for room in the stream */
+	uint64_t written;      /* bytes, by all channels */
 	bool stopped;
 	bool close_is_tagged; /* the peer has sent RECORD_CLOSE_IS_TAGGED */
 	bool overflowed;      /* the peer provokes more of those than it reads */

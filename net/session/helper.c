@@ -16,6 +16,7 @@
 #include "core/proto/rpc.h"
 #include "net/session/agent_server.h"
 #include "net/session/command.h"
+#include "net/session/input_helper.h"
 #include "net/session/job_port.h"
 
 /* The keeper may send SIGTERM to the job's first process this long before it signals us. */
@@ -184,6 +185,8 @@ int session_helper_main(int argc, char **argv)
 	sigprocmask(SIG_SETMASK, &all, NULL);
 	if (session_joins_attempt(&h.spec) && !join_job(&h, leader))
 		return EXIT_RUN_FAILED;
+	if (h.spec.kind == SESSION_INPUT)
+		return input_helper_run(&h.spec);
 	h.signal_fd = signalfd(-1, &all, SFD_CLOEXEC | SFD_NONBLOCK);
 	channels_init(&h.channels, (struct channels_owner){.context = &h,
 							   .handle = handle_record,

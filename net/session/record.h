@@ -27,6 +27,7 @@ enum record_type {
 	/* From the helper, after all output. `value` is the exit code; `data` is as for RESET. */
 	RECORD_EXIT,
 	RECORD_CLOSE_IS_TAGGED, /* from the client, before RECORD_START; see input_key.h */
+	RECORD_CONSUMED, /* from the helper: the job has read `value` bytes; see input_helper.h */
 };
 
 /* The `value` of RECORD_RESET. */

@@ -141,7 +141,8 @@ struct job_status {
 	bool worker_is_removed; /* so waiting for it is pointless; likewise */
 	/* Of an ended job with `replicate`, and only for a request with `awaits_copy`. */
 	bool copy_is_pending, copy_has_failed;
-	bool output_is_denied; /* to the caller. Encoded only if true. */
+	bool output_is_denied;  /* to the caller. Encoded only if true. */
+	bool input_is_withheld; /* see sched/job/spec/job_stdin.h; likewise */
 };
 
 /* A lost attempt never reported its output. Without a reason, the exit code is the attempt's own. */
@@ -149,6 +150,14 @@ static inline bool job_status_lacks_output(const struct job_status *status)
 {
 	return status->state == JOB_FAILED && status->exit_code == EXIT_RUN_FAILED &&
 	       status->reason[0] != '\0';
+}
+
+/* Whether its command has failed by itself, perhaps because it could not read standard input. */
+static inline bool job_status_may_lack_input(const struct job_status *status)
+{
+	if (!status->input_is_withheld || status->state != JOB_FAILED)
+		return false;
+	return status->is_array || (status->signal == 0 && status->end_reason == END_REASON_NONE);
 }
 
 static inline bool job_status_succeeded(const struct job_status *status)

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "sched/job/file/service.h"
+#include "sched/job/spec/job_stdin.h"
 
 /* --- RPC_SERVICE_PUT: [name, text]; RPC_SERVICE, RPC_SERVICE_REMOVE: [name, ""] --- */
 
@@ -21,6 +22,7 @@ struct service_submit_request {
 	char name[NAME_MAX_LEN + 1];
 	struct bytes settings;  /* encoded array of `name=value`; borrowed */
 	uint64_t not_before_us; /* wall clock; 0 keeps the job file's value */
+	struct job_stdin input;
 };
 
 MUST_USE enum err service_submit_request_encode(const struct service_submit_request *request,

@@ -33,7 +33,8 @@ static void emit_spawn(struct keeper *k, const struct slot *slot,
 		exec_command_decode(message->spawn.argv, &message->spawn.options, now_us);
 	const char **env = exec_strings_decode(message->spawn.env, 0);
 	const struct session_spec *session = &message->spawn.options.session;
-	const char **helper_argv = session->kind ? session_argv(session, slot->pid, argv) : NULL;
+	const char **helper_argv =
+		session_wraps_command(session) ? session_argv(session, slot->pid, argv) : NULL;
 
 	slot_cgroup_path(k, slot, cgroup);
 	struct spawn_request request = {
@@ -45,6 +46,7 @@ static void emit_spawn(struct keeper *k, const struct slot *slot,
 		.session = session->id,
 		.joins_attempt = session_joins_attempt(session),
 		.only_signals = session->kind == SESSION_SIGNAL,
+		.withholds_input = message->spawn.options.withholds_input,
 		.env = env,
 		.directory = message->spawn.directory,
 		.user = message->spawn.user,

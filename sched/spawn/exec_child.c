@@ -222,9 +222,19 @@ static void child_set_up_helper_fds(const struct launch_plan *plan)
 		child_reopen_program(IMAGE_HELPER_FD, 0);
 }
 
+/* As under nohup, a read fails with EBADF. An end of file would pass for empty input. */
+static void child_withhold_input(const struct launch_plan *plan)
+{
+	close(STDIN_FILENO);
+	child_check(plan, "open /dev/null", open("/dev/null", O_WRONLY));
+}
+
 static void child_set_up_fds(const struct launch_plan *plan)
 {
-	child_check(plan, "dup2", dup2(plan->null_fd, 0));
+	if (plan->spawn->withholds_input)
+		child_withhold_input(plan);
+	else
+		child_check(plan, "dup2", dup2(plan->null_fd, 0));
 	child_check(plan, "dup2", dup2(plan->write_fds[STREAM_OUT], 1));
 	child_check(plan, "dup2", dup2(plan->write_fds[STREAM_ERR], 2));
 	for (uint32_t i = 0; i < plan->secret_count; i++)

@@ -41,11 +41,7 @@ struct command {
 	uint64_t earliest_warning_ms;
 	uint64_t warned_ms; /* when the last warning was sent; 0: never */
 	bool has_exited, was_terminated;
-
-	/* The command gets a pipe, because its user could not reopen the cached file as /dev/stdin. */
-	stdin_reader *read_stdin;
-	int stdin_fd; /* -1: nothing more to write */
-	struct bytes unwritten;
+	struct input_feed input;
 };
 
 static uint64_t sigterm_us; /* a process has one attempt */
@@ -136,10 +132,10 @@ static void set_up_child(pid_t parent, const int start[2], int stdin_fd)
 /* --- Its parent --- */
 
 /* Sets errno on failure. */
-static bool start_child(struct command *c, struct attempt_image *image)
+static bool start_child(struct command *c, struct attempt_image *image, stdin_reader *read_stdin)
 {
 	const pid_t parent = getpid();
-	int start[2], input[2] = {-1, -1};
+	int start[2];
 	sigset_t signals;
 
 	sigfillset(&signals);
@@ -149,13 +145,13 @@ static bool start_child(struct command *c, struct attempt_image *image)
 	c->signal_fd = signalfd(-1, &signals, SFD_CLOEXEC | SFD_NONBLOCK);
 	if (c->signal_fd < 0 || socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, start) != 0)
 		return false;
-	if (c->read_stdin && pipe2(input, O_CLOEXEC) != 0)
+	if (!input_feed_open(&c->input, c->plan, read_stdin))
 		return false;
 	c->pid = fork();
 	if (c->pid < 0)
 		return false;
 	if (c->pid == 0) {
-		set_up_child(parent, start, input[0]);
+		set_up_child(parent, start, c->input.read_fd);
 		/* As in a job without a supervisor, so that `kill -USR1 -$$` passes the warning on. */
 		if (!plan_has_later_steps(c->plan) && !isatty(STDIN_FILENO))
 			(void)setpgid(0, 0);
@@ -165,17 +161,13 @@ static bool start_child(struct command *c, struct attempt_image *image)
 	if (sigpending(&signals) == 0 && sigismember(&signals, SIGTERM))
 		kill(c->pid, SIGTERM);
 	close(start[0]);
+	input_feed_start(&c->input);
 	shutdown(start[1], SHUT_WR);
 	(void)!read(start[1], &(char){0}, 1); /* until its exec or exit */
 	close(start[1]);
 	if (image)
 		attempt_image_keep_mounted(image, c->pid);
 	close(STDIN_FILENO); /* its writer must notice when the command closes it */
-	c->stdin_fd = input[1];
-	if (c->read_stdin) {
-		close(input[0]);
-		(void)fcntl(c->stdin_fd, F_SETFL, O_NONBLOCK);
-	}
 	return true;
 }
 
@@ -230,39 +222,9 @@ static void reap(struct command *c)
 		if (pid == c->pid) {
 			c->has_exited = true;
 			c->status = status;
+		} else {
+			input_feed_note_exit(&c->input, pid, status);
 		}
-}
-
-static void close_stdin(struct command *c)
-{
-	if (c->stdin_fd >= 0)
-		close(c->stdin_fd);
-	c->stdin_fd = -1;
-}
-
-/* Returns false if the command cannot get all of its input. */
-static bool feed_stdin(struct command *c)
-{
-	if (c->unwritten.len == 0) {
-		const void *data = NULL;
-		const ssize_t len = c->read_stdin(&data);
-
-		if (len == 0)
-			close_stdin(c);
-		if (len <= 0)
-			return len == 0;
-		c->unwritten = bytes_of(data, (size_t)len);
-	}
-	const ssize_t written = write(c->stdin_fd, c->unwritten.data, c->unwritten.len);
-
-	if (written >= 0)
-		c->unwritten =
-			bytes_of(c->unwritten.data + written, c->unwritten.len - (size_t)written);
-	else if (errno == EPIPE)
-		close_stdin(c);
-	else if (errno != EAGAIN)
-		return report("cannot pass on the job's input: %s", strerror(errno));
-	return true;
 }
 
 /* The warning keeps its distance from the deadline. */
@@ -318,40 +280,49 @@ static enum stop_cause find_cause(const struct command *c)
 	return c->status != 0 || c->plan->files.checkpoint ? STOP_WARNED : STOP_EXITED;
 }
 
+/* No process may see the end of that input, so the pipe stays open. */
+static struct command_end fail_input(void)
+{
+	descendants_kill();
+	return (struct command_end){.cause = STOP_INPUT_FAILED};
+}
+
 struct command_end command_run(const struct job_plan *plan, struct attempt_image *image,
 			       stdin_reader *read_stdin)
 {
-	struct command c = {.plan = plan, .read_stdin = read_stdin};
+	struct command c = {.plan = plan};
 	const int switch_fd = image ? attempt_image_watch_switches(image) : -1;
 
 	if (plan->warn_signal) /* otherwise the notice is for a supervisor that the command starts */
 		c.notice = deadline_notice_take(DEADLINE_NOTICE_FD);
-	if (!start_child(&c, image)) {
+	if (!start_child(&c, image, read_stdin)) {
 		report("cannot start the job's command: %s", strerror(errno));
-		return (struct command_end){W_EXITCODE(EXIT_RUN_FAILED, 0), STOP_EXITED};
+		return (struct command_end){.status = W_EXITCODE(EXIT_RUN_FAILED, 0),
+					    .cause = STOP_EXITED};
 	}
 	c.earliest_warning_ms =
 		clock_now_us() / 1000 + min_u64(plan->warn_after_ms, EARLIEST_WARNING_MS);
 	while (!c.has_exited) {
-		struct pollfd fds[] = {{.fd = c.stdin_fd, .events = POLLOUT},
+		int timeout_ms = warn_command(&c);
+		struct pollfd fds[] = {input_feed_events(&c.input, &timeout_ms),
 				       {.fd = c.signal_fd, .events = POLLIN},
 				       {.fd = switch_fd, .events = POLLIN}};
 
-		(void)poll(fds, 3, warn_command(&c));
+		(void)poll(fds, 3, timeout_ms);
 		if (fds[2].revents)
 			id_filter_explain_switch(switch_fd);
-		if (fds[0].revents && !feed_stdin(&c)) {
-			/* No process may see the end of that input, so the pipe stays open. */
-			descendants_kill();
-			return (struct command_end){.cause = STOP_INPUT_FAILED};
-		}
+		if (!input_feed_turn(&c.input, fds[0].revents))
+			return fail_input();
 		if (fds[1].revents) {
 			read_signals(&c);
 			reap(&c);
 		}
 	}
 	read_signals(&c); /* the SIGTERM that has just ended the command */
-	close_stdin(&c);
+	if (!input_feed_finish(&c.input))
+		return fail_input();
 	fd_close(switch_fd); /* or a remaining process would wait for an answer */
-	return (struct command_end){c.status, find_cause(&c)};
+	return (struct command_end){.status = c.status,
+				    .cause = find_cause(&c),
+				    .holds_input = c.input.state != INPUT_COMPLETE};
 }

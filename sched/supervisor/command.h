@@ -3,6 +3,7 @@
 
 #include <sys/types.h>
 
+#include "sched/supervisor/input_feed.h"
 #include "sched/supervisor/plan.h"
 
 enum stop_cause {
@@ -15,10 +16,8 @@ enum stop_cause {
 struct command_end {
 	int status; /* as from wait() */
 	enum stop_cause cause;
+	bool holds_input; /* it is incomplete, and would seem to end when this process exits */
 };
-
-/* Returns the size of the next piece of standard input, 0 at its end, or -1 after reporting. */
-typedef ssize_t stdin_reader(const void **data);
 
 /* Execute `argv`, or explain why that failed and exit as a shell would. */
 _Noreturn void command_exec_program(char *const *argv, bool is_in_image);

@@ -40,6 +40,12 @@ static bool read_signal(const char *name, int *out)
 	return true;
 }
 
+static bool read_session(const char *text, struct job_plan *plan)
+{
+	plan->input_session = text;
+	return id_parse(text, &(struct id){0}) == OK || report("%s is not an id", text);
+}
+
 static bool read_mount(const char *text, struct image_plan *image)
 {
 	if (image->mount_count == IMAGE_MOUNTS_MAX)
@@ -82,6 +88,8 @@ static bool read_option(struct job_plan *plan, const char *option, const char *v
 		plan->stdout_path = value;
 	else if (strcmp(option, "--stderr-file") == 0)
 		plan->stderr_path = value;
+	else if (strcmp(option, "--input-session") == 0)
+		return read_session(value, plan);
 	else if (strcmp(option, "--mount") == 0)
 		return read_mount(value, &plan->image);
 	else if (strcmp(option, "--started") == 0)

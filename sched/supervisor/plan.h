@@ -25,8 +25,9 @@ struct job_plan {
 	struct files_plan files;
 	struct image_plan image;
 	const char *stdout_path, *stderr_path; /* NULL: inherited */
-	int warn_signal;                       /* 0: no warning */
-	uint64_t started_ms, warn_after_ms;    /* the former on CLOCK_BOOTTIME */
+	const char *input_session; /* the id of the session with its standard input, or NULL */
+	int warn_signal;           /* 0: no warning */
+	uint64_t started_ms, warn_after_ms; /* the former on CLOCK_BOOTTIME */
 };
 
 /* Whether the files or the image need the supervisor once the command runs. */

@@ -132,8 +132,8 @@ static int finish(const struct job_plan *plan, const struct file_steps *files,
 	if (end.cause == STOP_EXITED && files && plan->files.download.len > 0)
 		are_files_whole = writers_await(plan->files.download, files->list_results,
 						plan->files.kill_after_ms);
-	/* The keeper would kill them next, but they must not see their root disappear. */
-	if (plan->image.reference || plan->image.overlays_upload)
+	/* The keeper would kill them next, but they must not see their root disappear or their input end. */
+	if (plan->image.reference || plan->image.overlays_upload || end.holds_input)
 		descendants_kill();
 	if (!files)
 		return end.status;
@@ -176,7 +176,7 @@ void supervise(const struct job_plan *plan, const struct file_steps *files)
 		exit_like(is_damaged || lacks_room ? W_EXITCODE(0, FILES_DAMAGE_SIGNAL)
 						   : STATUS_FAILED);
 	}
-	if (!plan_has_later_steps(plan) && !plan->warn_signal)
+	if (!plan_has_later_steps(plan) && !plan->warn_signal && !plan->input_session)
 		command_exec(plan, NULL);
 	if (plan->image.reference) {
 		/* This name tells `job signal` that the children are the tools of a pull. */

@@ -43,7 +43,7 @@ static bool can_be_withdrawn(const struct worker *w, const struct assignment *as
 	if (assignment->run != 0 ||
 	    options->supervision.overlays_upload) /* others wait for its lock */
 		return false;
-	return options->session.kind == 0 && options->supervision.warn_after_ms == 0;
+	return !session_wraps_command(&options->session) && options->supervision.warn_after_ms == 0;
 }
 
 bool early_start_begin(struct worker *w, struct spool_entry *entry,

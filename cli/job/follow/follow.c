@@ -548,6 +548,7 @@ static int run_followers(struct follower *all, uint32_t count, struct follow_res
 		.state = all->status.archived_unsuccessful ? JOB_FAILED : all->status.state,
 		.code = all->status.exit_code,
 		.signal = all->status.signal,
+		.may_lack_input = job_status_may_lack_input(&all->status),
 		.is_array = all->status.is_array};
 	if (all->has_status)
 		out->failure = job_status_failure(&all->status);

@@ -47,6 +47,7 @@ struct follow_result {
 	bool output_lost;            /* some output was unavailable */
 	bool worker_is_silent;       /* that was after waiting for its worker in vain */
 	bool output_cut;             /* the worker dropped some, at max_output or on a full disk */
+	bool may_lack_input;         /* see job_status_may_lack_input() */
 	bool is_array;               /* no output was printed; see cli/job/follow/array_follow.h */
 };
 

@@ -50,9 +50,10 @@ static int report_result(const struct job_status *status)
 	const bool code_says_all =
 		!status->reason[0] && status->signal == 0 && status->step_count == 1;
 
-	return fail(code, "job %.8s %s with code %d%s%s", id_text(status->job).s,
+	return fail(code, "job %.8s %s with code %d%s%s%s", id_text(status->job).s,
 		    job_state_name(status->state), code, code_says_all ? "" : ": ",
-		    code_says_all ? "" : job_status_failure(status).s);
+		    code_says_all ? "" : job_status_failure(status).s,
+		    job_status_may_lack_input(status) ? "; " ADVICE_WITHHELD_INPUT : "");
 }
 
 static void note_copy(struct awaited_job *job, const struct job_status *status)

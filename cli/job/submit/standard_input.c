@@ -1,4 +1,4 @@
-/* Saves standard input, or warns that it is ignored. */
+/* Saves standard input, or finds out whether a job could miss it. */
 #include "cli/job/submit/standard_input.h"
 
 #include <errno.h>
@@ -10,7 +10,9 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
+#include <sys/sysmacros.h>
 #include <unistd.h>
 
 #include "cli/base/fail.h"
@@ -19,6 +21,8 @@
 
 /* Smaller input is not worth a request for the limit. */
 #define UNCHECKED_BYTES_MAX (1u << 20)
+
+enum { NULL_MAJOR = 1, NULL_MINOR = 3 }; /* /dev/null on Linux */
 
 static bool names_stdin(const char *path)
 {
@@ -90,22 +94,38 @@ static int copy_input(struct client *c, int to, const char *directory, struct bl
 	return EXIT_OK;
 }
 
+static const char *copy_directory(void)
+{
+	const char *directory = getenv("TMPDIR");
+
+	if (directory && directory[0])
+		return directory;
+	return access("/var/tmp", W_OK) == 0 ? "/var/tmp" : "/tmp"; /* /tmp is often in memory */
+}
+
+int standard_input_create_copy(void)
+{
+	char path[PATH_MAX];
+
+	snprintf(path, sizeof(path), "%s/witan-XXXXXX", copy_directory());
+	const int fd = mkostemp(path, O_CLOEXEC);
+
+	if (fd >= 0)
+		unlink(path);
+	return fd;
+}
+
 int standard_input_save(const struct command_line *line, struct client *c, int *fd,
 			struct blob_id *id)
 {
-	const char *directory = getenv("TMPDIR"), *other = other_reader(line);
-	char path[PATH_MAX];
+	const char *directory = copy_directory(), *other = other_reader(line);
 
 	if (other)
 		return fail(EXIT_USAGE, "--stdin and %s cannot both read standard input", other);
-	if (!directory || !directory[0]) /* /tmp is often in memory */
-		directory = access("/var/tmp", W_OK) == 0 ? "/var/tmp" : "/tmp";
-	snprintf(path, sizeof(path), "%s/witan-XXXXXX", directory);
-	*fd = mkostemp(path, O_CLOEXEC);
+	*fd = standard_input_create_copy();
 	if (*fd < 0)
 		return fail(EXIT_ERROR, "cannot create a file in %s: %s; set TMPDIR", directory,
 			    strerror(errno));
-	unlink(path);
 	if (isatty(STDIN_FILENO))
 		fprintf(stderr, "witan: type the job's input, and end it with Ctrl-D\n");
 	const int code = copy_input(c, *fd, directory, id);
@@ -127,17 +147,57 @@ static bool has_data(void)
 	return !S_ISCHR(st.st_mode) && ioctl(STDIN_FILENO, FIONREAD, &waiting) == 0 && waiting > 0;
 }
 
-void standard_input_warn_if_unread(const struct command_line *line)
+static bool is_null_device(const struct stat *st)
+{
+	return S_ISCHR(st->st_mode) && st->st_rdev == makedev(NULL_MAJOR, NULL_MINOR);
+}
+
+/* An open pipe counts although it is empty, because its writer may be slow. */
+static bool may_have_data(void)
+{
+	struct pollfd input = {.fd = STDIN_FILENO, .events = POLLIN};
+	struct stat st;
+	char byte;
+
+	/* main() puts a descriptor for writing in the place of a closed one. */
+	if (fstat(STDIN_FILENO, &st) != 0 ||
+	    (fcntl(STDIN_FILENO, F_GETFL) & O_ACCMODE) == O_WRONLY || is_null_device(&st) ||
+	    isatty(STDIN_FILENO))
+		return false;
+	if (S_ISREG(st.st_mode)) /* the files in /proc have no size */
+		return pread(STDIN_FILENO, &byte, 1, lseek(STDIN_FILENO, 0, SEEK_CUR)) != 0;
+	if (S_ISSOCK(st.st_mode))
+		return recv(STDIN_FILENO, &byte, 1, MSG_PEEK | MSG_DONTWAIT) != 0;
+	return poll(&input, 1, 0) == 0 || input.revents != POLLHUP;
+}
+
+struct job_stdin standard_input_for_job(const struct command_line *line, struct id session)
+{
+	struct job_stdin input = {0};
+
+	if (option_is_set(line, "--stdin") || other_reader(line) || !may_have_data())
+		return input;
+	if (id_is_none(session))
+		input.is_withheld = true;
+	else
+		id_format(session, input.session);
+	return input;
+}
+
+void standard_input_advise(void)
+{
+	if (has_data())
+		fprintf(stderr,
+			"witan: the job did not get standard input; " ADVICE_WITHHELD_INPUT "\n");
+}
+
+void standard_input_warn_if_unread(void)
 {
 	static bool warned;
 
-	if (warned || option_is_set(line, "--stdin") || other_reader(line) || !has_data())
+	if (warned || !has_data())
 		return;
 	warned = true;
-	fprintf(stderr, "witan: warning: standard input is not sent to the job; add --stdin, or "
-			"</dev/null to silence this\n");
-	if (line->job_argc > 0 && option_is_known(line, "--each-line"))
-		fprintf(stderr,
-			"witan: to run once for each line, write `--each-line - -- sh -c 'COMMAND "
-			"\"$WITAN_LINE\"'`\n");
+	fprintf(stderr, "witan: warning: standard input is not sent to the job until the cluster's "
+			"upgrade is finished; add --stdin, or </dev/null to silence this\n");
 }

@@ -7,11 +7,14 @@
 #include "cli/base/fail.h"
 #include "cli/base/prompt.h"
 #include "cli/base/retry.h"
+#include "cli/client/arguments.h"
 #include "cli/client/failover.h"
 #include "cli/format/director_row.h"
 #include "cli/job/submit/idempotency_key.h"
+#include "cli/job/submit/standard_input.h"
 #include "core/base/must.h"
 #include "sched/api/jobs.h"
+#include "sched/api/services.h"
 #include "sched/job/launch.h"
 #include "sched/proto/exec/reserved_variables.h"
 
@@ -73,6 +76,25 @@ static bool database_stays_down(struct client *c, int64_t *since_ms)
 	return monotonic_ms() - *since_ms >= DATABASE_WAIT_MS;
 }
 
+/* The result is valid until the next call. */
+static struct bytes request_with_input(const struct submission *submission)
+{
+	const struct bytes request = buffer_bytes(&submission->request);
+	struct service_submit_request service;
+	struct submit_request job;
+
+	if (!job_stdin_is_set(&submission->input))
+		return request;
+	if (submission->method == RPC_SERVICE_SUBMIT) {
+		must_ok(service_submit_request_decode(request, &service));
+		service.input = submission->input;
+		return ARGUMENTS(service_submit_request_encode, &service);
+	}
+	must_ok(submit_request_decode(request, &job));
+	job.spec.input = submission->input;
+	return ARGUMENTS(submit_request_encode, &job);
+}
+
 static int call_until_answered(struct submission *submission, struct client *c, struct bytes *body)
 {
 	struct retry retry = retry_forever(RETRY_REQUEST);
@@ -81,13 +103,19 @@ static int call_until_answered(struct submission *submission, struct client *c, 
 
 	for (bool first = true;; first = false) {
 		int code = client_try(c, submission->method, id_none,
-				      buffer_bytes(&submission->request), SUBMIT_TIMEOUT_MS, body);
+				      request_with_input(submission), SUBMIT_TIMEOUT_MS, body);
 		const bool disconnected = c->fd < 0;
 
 		if (code == EXIT_OK)
 			return code;
 		if (code == EXIT_CONFIG && first && !submission->has_explicit_key) {
 			idempotency_key_drop_time(submission->key, &submission->request);
+			continue;
+		}
+		/* UPGRADE_FROM(0.6.0): see standard_input_warn_if_unread(). Delete this and `drops_input`. */
+		if (code == EXIT_USAGE && job_stdin_is_set(&submission->input)) {
+			submission->input = (struct job_stdin){0};
+			submission->drops_input = true;
 			continue;
 		}
 		if (code == EXIT_INTERRUPTED)
@@ -146,6 +174,8 @@ int submission_send(struct submission *submission, struct client *c, struct id *
 	text_sanitize(response.warning, false);
 	if (response.warning[0])
 		fprintf(stderr, "witan: warning: %s\n", response.warning);
+	if (submission->drops_input)
+		standard_input_warn_if_unread();
 	*job = response.job;
 	return EXIT_OK;
 }

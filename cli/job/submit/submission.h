@@ -18,6 +18,8 @@ struct submission {
 	bool rereads;               /* --reread, which extends to a worker's copy for --overlay */
 	bool is_resumable;          /* --resume has recorded the key */
 	bool may_be_accepted;       /* sending it has failed, but perhaps too late */
+	struct job_stdin input;     /* not in `request`, but added when that is sent */
+	bool drops_input;           /* the cluster has refused that */
 	struct line_file line_file; /* stored before the job, if it has lines */
 	struct job_file_uploads uploads;
 };

@@ -71,6 +71,8 @@ static const char *missing_feature(const struct worker_entry *worker,
 		return LACKS_IMAGE_WITH_FILES;
 	if (missing & EXEC_CAP_SUPERVISION)
 		return "lacks witan-image";
+	if (missing & EXEC_CAP_INPUT)
+		return LACKS_INPUT;
 	return NULL;
 }
 

@@ -76,6 +76,8 @@ static void add_compound(struct buffer *text, const struct job_attribute *a,
 			    files->upload.size + files->upload.parts_size);
 	else if (strcmp(a->name, "stdin") == 0 && files->input.size > 0)
 		cell_format(text, "%" PRIu64 " bytes", files->input.size);
+	else if (strcmp(a->name, "stdin") == 0 && spec->input.is_withheld)
+		cell_text(text, "not passed on; " ADVICE_WITHHELD_INPUT);
 	else if (a->type == ATTRIBUTE_LIST && !a->decode)
 		cell_append_strings(text, " ", *(struct bytes *)job_attribute_member(a, spec));
 	else if (a->type == ATTRIBUTE_RESOURCES)

@@ -199,6 +199,7 @@ void rpc_handle_service_show(struct director *d, const struct rpc_request *reque
 static struct bytes without_key(struct director *d, struct service_submit_request args)
 {
 	args.key[0] = '\0';
+	args.input = (struct job_stdin){0};
 	return ENCODE_BODY(d, service_submit_request_encode, &args);
 }
 
@@ -229,6 +230,7 @@ void rpc_handle_service_submit(struct director *d, const struct rpc_request *req
 		memcpy(file.submit.key, args.key, sizeof(args.key));
 	if (args.not_before_us)
 		file.submit.spec.not_before_us = args.not_before_us;
+	file.submit.spec.input = args.input;
 	origin.request = without_key(d, args);
 	origin.digest = idempotency_digest(origin.request, request->uid);
 	rpc_submit_job(d, &file.submit, &origin);

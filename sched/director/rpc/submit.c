@@ -13,6 +13,7 @@
 #include "sched/director/control/jobs/job_lookup.h"
 #include "sched/director/control/limits/limit_checks.h"
 #include "sched/director/control/reply.h"
+#include "sched/director/control/role/schema_upgrade.h"
 #include "sched/director/control/workers/launch_tickets.h"
 #include "sched/director/rpc/key_scope.h"
 #include "sched/director/rpc/submit_inputs.h"
@@ -117,6 +118,15 @@ void rpc_submit_job(struct director *d, const struct submit_request *submit,
 	}
 	const struct owner owner = owner_of_caller(d->map, &reply->caller);
 
+	/* UPGRADE_FROM(0.6.0): refuse for good, as its director does, so that the client repeats the
+	 * request without its input. Delete this. */
+	if (job_stdin_is_set(&copy.spec.input) &&
+	    !schema_upgrade_reached(d, SCHEMA_STANDARD_INPUT)) {
+		reply_refuse(d, reply, EXIT_USAGE, ERROR_JOB_NEEDS_UPGRADE);
+		return;
+	}
+	if (job_spec_is_parallel(&copy.spec))
+		copy.spec.input = job_stdin_without_session(&copy.spec.input);
 	copy.spec.is_admin_exec = authorize_is_admin_exec(d, &copy.spec, &reply->caller);
 	limit_checks_fill_defaults(d, owner, &copy.spec);
 	reason = admission_check_job(d, &copy.spec, text, &code);
@@ -145,10 +155,21 @@ void rpc_submit_job(struct director *d, const struct submit_request *submit,
 	}
 }
 
+/* The request that its key stands for. The result may borrow from `storage`. */
+static struct bytes without_input(struct bytes request, struct submit_request submit,
+				  struct buffer *storage)
+{
+	if (!job_stdin_is_set(&submit.spec.input))
+		return request;
+	submit.spec.input = (struct job_stdin){0};
+	return submit_request_encode(&submit, storage) == OK ? buffer_bytes(storage) : request;
+}
+
 void rpc_handle_submit(struct director *d, const struct rpc_request *request,
 		       const struct reply_target *reply)
 {
 	struct submit_origin origin = {.author_uid = request->uid, .reply = *reply};
+	AUTO_BUFFER storage = BUFFER_INIT(FRAME_MAX);
 	struct submit_request submit;
 
 	if (submit_request_decode(request->arguments, &submit) != OK) {
@@ -161,12 +182,12 @@ void rpc_handle_submit(struct director *d, const struct rpc_request *request,
 		reply_refuse(d, reply, EXIT_USAGE, ERROR_OLD_CLIENT);
 		return;
 	}
+	origin.request = without_input(request->arguments, submit, &storage);
 	submit.spec.calendar[0] = '\0'; /* watchers rely on it to name the runs of an entry */
 	submit.spec.exec_options.image.is_stale = false;
 	submit.spec.exec_options.image.awaits_pulls = false;
 	origin.has_own_uploads = true;
-	origin.request = request->arguments;
-	origin.digest = idempotency_digest(request->arguments, request->uid);
+	origin.digest = idempotency_digest(origin.request, request->uid);
 	rpc_submit_job(d, &submit, &origin);
 }
 

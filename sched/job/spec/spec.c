@@ -262,6 +262,12 @@ static bool has_parallel_steps(const struct job_spec *spec)
 	return i < count;
 }
 
+bool job_spec_is_parallel(const struct job_spec *spec)
+{
+	return spec->array.step > 0 || spec->layouts.processes > 0 || job_spec_is_gang(spec) ||
+	       has_parallel_steps(spec);
+}
+
 /* --- extensions --- */
 
 static bool is_extension_set(const struct job_attribute *attribute, const struct job_spec *spec)
@@ -467,6 +473,7 @@ uint32_t job_spec_required_capabilities(const struct job_spec *spec)
 
 	return exec_options_required_capabilities(&spec->exec_options) |
 	       (needs_supervision ? EXEC_CAP_SUPERVISION : 0u) |
+	       (spec->input.session[0] ? EXEC_CAP_SUPERVISION | EXEC_CAP_INPUT : 0u) |
 	       (spec->checkpoint[0] ? EXEC_CAP_FILES : 0u);
 }
 
@@ -720,6 +727,11 @@ const char *job_spec_validate(const struct job_spec *spec)
 		return "a job on a terminal runs once, and reads the terminal: it cannot have "
 		       "steps, "
 		       "retries, an array or --stdin";
+	if (job_stdin_is_set(&spec->input) &&
+	    (spec->terminal[0] || spec->exec_options.files.input.size > 0))
+		return "a job has only one standard input";
+	if (spec->input.session[0] && id_parse(spec->input.session, &(struct id){0}) != OK)
+		return "the session for standard input is not an id";
 	if (spec->directory[0] != '\0' && spec->directory[0] != '/')
 		return "the directory is not an absolute path";
 	if (spec->exec_options.files.upload.size > 0 && spec->directory[0])

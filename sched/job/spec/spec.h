@@ -14,6 +14,7 @@
 #include "core/base/pack.h"
 #include "sched/job/arrays/array.h"
 #include "sched/job/arrays/lines.h"
+#include "sched/job/spec/job_stdin.h"
 #include "sched/job/spec/layouts.h"
 #include "sched/job/spec/mail.h"
 #include "sched/proto/exec/exec_options.h"
@@ -56,7 +57,8 @@ struct job_spec {
 	uint64_t not_before_us;          /* wall clock; 0 for no delay */
 	bool keep;                       /* do not archive automatically */
 	char terminal[ID_TEXT_LEN + 1]; /* the id of its session; "" unless it runs on a terminal */
-	bool noop;                      /* start no process; for measuring overhead */
+	struct job_stdin input;
+	bool noop;                        /* start no process; for measuring overhead */
 	struct exec_options exec_options; /* includes secrets, which must never be shown */
 	char service[NAME_MAX_LEN + 1];   /* the service that this job is a run of */
 	struct bytes dependencies;        /* see sched/job/spec/dependency.h */
@@ -95,6 +97,8 @@ uint32_t job_spec_field_count(const struct job_spec *spec);
  * fields or tags fail with ERR_VERSION. */
 void job_spec_decode(struct unpack *u, uint32_t field_count, struct job_spec *spec);
 bool job_spec_has_extensions(const struct job_spec *spec);
+/* Whether a process of the job can run beside another of its steps, tasks or elements. */
+bool job_spec_is_parallel(const struct job_spec *spec);
 /* The level that the spec needs, or 0 if every director has that level. */
 uint32_t job_spec_schema_version(const struct job_spec *spec);
 /* In the job or in a step. */

@@ -89,7 +89,7 @@ void children_set_rlimits(struct children *c, const struct job_rlimits *configur
 uint32_t children_capabilities(const struct children *c)
 {
 	return controllers_capabilities(&c->controllers) | EXEC_CAP_MEMORY | EXEC_CAPS_ALWAYS |
-	       image_helper_capabilities() |
+	       EXEC_CAP_INPUT | image_helper_capabilities() |
 	       (files_helper_is_installed() ? EXEC_CAP_FILES | EXEC_CAPS_WITH_FILES : 0);
 }
 

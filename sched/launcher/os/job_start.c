@@ -269,13 +269,15 @@ static void execute(struct job_starter *s, const struct checked_launch *launch,
 	const char **env = build_environment(s, launch, &added);
 	const struct exec_options *options = &launch->assignment.options;
 	const struct session_spec *session = &options->session;
-	const char **helper_argv = session->kind ? session_argv(session, s->leader, argv) : NULL;
+	const char **helper_argv =
+		session_wraps_command(session) ? session_argv(session, s->leader, argv) : NULL;
 	const struct spawn_request spawn = {.argv = helper_argv ? helper_argv : argv,
 					    .env = env,
 					    .job = launch->assignment.attempt.job,
 					    .attempt = launch->assignment.attempt.number,
 					    .directory = s->plan->directory,
 					    .only_signals = session->kind == SESSION_SIGNAL,
+					    .withholds_input = options->withholds_input,
 					    .has_image = options->image.reference[0],
 					    .uses_image_cache =
 						    exec_options_use_image_cache(options),

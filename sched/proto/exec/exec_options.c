@@ -22,14 +22,16 @@ enum exec_option {
 	EXEC_OPTION_SESSION,
 	EXEC_OPTION_IMAGE,
 	EXEC_OPTION_SUPERVISION,
+	EXEC_OPTION_NO_INPUT,
 	EXEC_OPTION_COUNT,
 };
 
 /* Wire format; never reuse a number. */
 static const uint8_t option_tags[EXEC_OPTION_COUNT] = {
-	[EXEC_OPTION_MEMORY] = 2,   [EXEC_OPTION_CPU] = 3,      [EXEC_OPTION_PROCESSES] = 4,
-	[EXEC_OPTION_SECRETS] = 5,  [EXEC_OPTION_WITHHELD] = 6, [EXEC_OPTION_FILES] = 7,
-	[EXEC_OPTION_SESSION] = 15, [EXEC_OPTION_IMAGE] = 17,   [EXEC_OPTION_SUPERVISION] = 18,
+	[EXEC_OPTION_MEMORY] = 2,    [EXEC_OPTION_CPU] = 3,      [EXEC_OPTION_PROCESSES] = 4,
+	[EXEC_OPTION_SECRETS] = 5,   [EXEC_OPTION_WITHHELD] = 6, [EXEC_OPTION_FILES] = 7,
+	[EXEC_OPTION_SESSION] = 15,  [EXEC_OPTION_IMAGE] = 17,   [EXEC_OPTION_SUPERVISION] = 18,
+	[EXEC_OPTION_NO_INPUT] = 30,
 };
 
 struct resource_limits_text resource_limits_text(const struct resource_limits *limits)
@@ -80,6 +82,8 @@ static bool exec_option_is_set(const struct exec_options *options, enum exec_opt
 		return options->image.reference[0] != '\0';
 	case EXEC_OPTION_SUPERVISION:
 		return supervision_any(&options->supervision);
+	case EXEC_OPTION_NO_INPUT:
+		return options->withholds_input;
 	case EXEC_OPTION_COUNT:
 		break;
 	}
@@ -130,6 +134,8 @@ static void exec_option_decode(struct unpack *u, enum exec_option option,
 		job_image_decode(u, &options->image);
 	else if (option == EXEC_OPTION_SUPERVISION)
 		supervision_decode(u, &options->supervision);
+	else if (option == EXEC_OPTION_NO_INPUT)
+		options->withholds_input = unpack_bool(u);
 	else
 		options->secrets_omitted = unpack_bool(u);
 	if (unpack_err(u) == OK && !exec_option_is_set(options, option))
@@ -166,7 +172,10 @@ uint32_t exec_options_required_capabilities(const struct exec_options *options)
 	       (options->files.checkpoint.path.len > 0 ? EXEC_CAP_FILES : 0u) |
 	       (options->image.reference[0] ? EXEC_CAPS_IMAGE : 0u) |
 	       (options->image.user[0] || options->image.pull ? EXEC_CAP_SUPERVISION : 0u) |
-	       (supervision_any(&options->supervision) ? EXEC_CAP_SUPERVISION : 0u);
+	       (supervision_any(&options->supervision) ? EXEC_CAP_SUPERVISION : 0u) |
+	       (options->session.kind == SESSION_INPUT ? EXEC_CAP_SUPERVISION | EXEC_CAP_INPUT
+						       : 0u) |
+	       (options->withholds_input ? EXEC_CAP_INPUT : 0u);
 }
 
 uint32_t exec_capabilities_missing(uint32_t required, uint32_t offered)
@@ -192,6 +201,8 @@ const char *exec_options_reject_reason(const struct exec_options *options, uint3
 		return "the worker " LACKS_IMAGE_WITH_FILES;
 	if (missing & EXEC_CAP_SUPERVISION)
 		return "the worker lacks witan-image";
+	if (missing & EXEC_CAP_INPUT)
+		return "the worker " LACKS_INPUT;
 	if (missing & EXEC_CAP_MEMORY)
 		return "cannot enforce --memory on this worker";
 	if (missing & EXEC_CAP_CPU)

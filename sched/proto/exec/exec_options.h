@@ -41,6 +41,7 @@ struct exec_options {
 	struct session_spec session;
 	struct job_image image;
 	struct supervision supervision;
+	bool withholds_input; /* only in assignments; see sched/job/spec/job_stdin.h */
 };
 
 /* Capability bits: the options that a worker can enforce. */
@@ -48,7 +49,10 @@ enum {
 	EXEC_CAP_MEMORY = 1,
 	EXEC_CAP_CPU = 2,
 	EXEC_CAP_PROCESSES = 4,
-	EXEC_CAP_FILES = 16,             /* witan-files is installed */
+	EXEC_CAP_FILES = 16, /* witan-files is installed */
+	/* UPGRADE_FROM(0.6.0): its keeper can neither stream nor withhold standard input. Add this to
+	 * EXEC_CAPS_ALWAYS, and delete the tests of it. */
+	EXEC_CAP_INPUT = 1 << 15,
 	EXEC_CAP_IMAGE_TOOLS = 1 << 18,  /* witan-image, skopeo and umoci */
 	EXEC_CAP_IMAGE_KERNEL = 1 << 19, /* user namespaces and overlays without privileges */
 	EXEC_CAP_SUPERVISION = 1 << 22,  /* witan-image is installed */
@@ -90,6 +94,8 @@ enum {
 
 #define EXEC_CAPS_IMAGE (EXEC_CAP_IMAGE_TOOLS | EXEC_CAP_IMAGE_KERNEL)
 /* What a worker without each of these lacks. */
+#define LACKS_INPUT                                                                                \
+	"cannot pass on standard input until its running jobs end and its keeper restarts"
 #define LACKS_IMAGE_TOOLS      "lacks skopeo, umoci or witan-image"
 #define LACKS_IMAGE_KERNEL     "cannot create user namespaces with overlay mounts"
 #define LACKS_IMAGE_WITH_FILES "cannot create user namespaces for jobs with files"

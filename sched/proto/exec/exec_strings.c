@@ -115,7 +115,8 @@ static const char *mode_of(const struct exec_options *options)
 
 bool exec_command_is_wrapped(const struct exec_options *options)
 {
-	return options->image.reference[0] || supervision_any(&options->supervision);
+	return options->image.reference[0] || supervision_any(&options->supervision) ||
+	       options->session.kind == SESSION_INPUT;
 }
 
 const char **exec_command_decode(struct bytes command, const struct exec_options *options,
@@ -136,6 +137,8 @@ const char **exec_command_decode(struct bytes command, const struct exec_options
 	add_word(&words, bytes_str(mode_of(options)));
 	add_image(&words, &options->image);
 	add_supervision(&words, &options->supervision, now_us);
+	if (options->session.kind == SESSION_INPUT)
+		add_option(&words, "--input-session", bytes_str(id_text(options->session.id).s));
 	add_word(&words, BYTES("--"));
 	pack_raw(&words.pack, u.remaining);
 	must(pack_err(&words.pack) == OK);

@@ -13,6 +13,7 @@ enum session_kind {
 	SESSION_EXEC,    /* another command in a running job */
 	SESSION_FORWARD, /* a port on which a running job listens */
 	SESSION_SIGNAL,  /* like SESSION_EXEC, with the arguments of net/session/job_signal.h */
+	SESSION_INPUT,   /* the standard input of the job's own command */
 	SESSION_KIND_COUNT,
 };
 
@@ -29,7 +30,14 @@ struct session_spec {
 /* Whether the session's helper joins an attempt that is running already. */
 static inline bool session_joins_attempt(const struct session_spec *spec)
 {
-	return spec->kind > SESSION_JOB;
+	return spec->kind == SESSION_EXEC || spec->kind == SESSION_FORWARD ||
+	       spec->kind == SESSION_SIGNAL;
+}
+
+/* Whether the helper starts the command. The helper for input is started by the supervisor. */
+static inline bool session_wraps_command(const struct session_spec *spec)
+{
+	return spec->kind != SESSION_NONE && spec->kind != SESSION_INPUT;
 }
 
 void session_spec_encode(struct pack *p, const struct session_spec *spec);

@@ -48,7 +48,8 @@ CODEC(session_request,
       FIELD_U64(generation),
       FIELD_U32_IN(timeout_ms, SESSION_TIMEOUT_MIN_MS, SESSION_TIMEOUT_MAX_MS),
       FIELD_BOOL(close),
-      FIELD_RECORD(segment, session_segment));
+      FIELD_RECORD(segment, session_segment),
+      FIELDS_IF_SET(FIELD_ID(helper)));
 
 struct id session_id_of(const uint8_t key[SESSION_KEY_SIZE])
 {

@@ -53,6 +53,9 @@ struct session_request {
 	uint32_t timeout_ms; /* the helper hangs up after this long without a request */
 	bool close;          /* the client is leaving */
 	struct session_segment segment;
+	/* The id of the helper's key, once the client knows that. Each attempt of a job has a new helper
+	 * for its input under the same name, which must not take up the stream of its predecessor. */
+	struct id helper;
 };
 
 MUST_USE enum err session_request_encode(const struct session_request *message, struct buffer *out);

@@ -118,6 +118,7 @@ static void send_status(struct director *d, const struct job_view *view,
 	status.signal = job.signal;
 	status.out_size = job.out_size;
 	status.err_size = job.err_size;
+	status.input_is_withheld = job.spec.input.is_withheld;
 	status.output_is_denied = !owner_allows_job(d->map, &job, &reply->caller);
 	if (!status.output_is_denied) {
 		status.out_tail = job.out_tail;

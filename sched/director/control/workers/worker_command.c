@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "sched/auth/owner.h"
 #include "sched/director/control/context.h"
@@ -52,6 +53,22 @@ static void complete_image(const struct director *d, const struct job *job,
 	assignment->noop = false;
 }
 
+/* The supervisor and the session's helper. The user has asked for neither. */
+#define INPUT_PROCESSES 2u
+
+static void add_input(const struct worker_entry *worker, const struct job *job,
+		      struct exec_options *options)
+{
+	options->withholds_input =
+		job->spec.input.is_withheld && (worker->capabilities & EXEC_CAP_INPUT);
+	if (id_parse(job->spec.input.session, &options->session.id) != OK)
+		return;
+	options->session.kind = SESSION_INPUT;
+	if (options->limits.processes > 0)
+		options->limits.processes = (uint32_t)min_u64(
+			(uint64_t)options->limits.processes + INPUT_PROCESSES, UINT32_MAX);
+}
+
 static void build_assignment(struct director *d, const struct worker_entry *worker,
 			     const struct job *job, const struct task_nodes *nodes,
 			     struct assignment *assignment)
@@ -97,6 +114,7 @@ static void build_assignment(struct director *d, const struct worker_entry *work
 	memcpy(assignment->directory, job->spec.directory, sizeof(assignment->directory));
 	if (id_parse(job->spec.terminal, &assignment->options.session.id) == OK)
 		assignment->options.session.kind = SESSION_JOB;
+	add_input(worker, job, &assignment->options);
 	assignment->options.image.outer_words = 0;
 	if (assignment->options.image.reference[0])
 		complete_image(d, job, assignment);
