@@ -1,12 +1,17 @@
 /* Reads the store's name from the status of a scheduler. */
 #include "cli/setup/cluster_store.h"
 
+#include <stdio.h>
+
 #include "cli/client/arguments.h"
 #include "cli/client/remote.h"
 #include "cli/format/listing_reader.h"
+#include "core/base/must.h"
+#include "core/proto/listing_query.h"
 #include "core/proto/node_columns.h"
 #include "core/proto/node_rpc.h"
 #include "core/proto/status_values.h"
+#include "core/proto/view.h"
 
 #define TIMEOUT_MS     5000
 #define SCHEDULERS_MAX 3u /* to try */
@@ -50,20 +55,34 @@ static struct cluster_store ask_schedulers(const struct keyring *keyring,
 	return store;
 }
 
-struct cluster_store cluster_store_query(const struct keyring *keyring, struct addr contact)
+/* Asks the schedulers on the page at the cursor, and moves that on. Returns whether a page follows. */
+static bool ask_page(const struct keyring *keyring, struct addr contact, struct listing_query *page,
+		     struct cluster_store *store)
 {
-	const struct members_request request = {.view = VIEW_ALL};
-	struct cluster_store store = ask_node(keyring, contact);
+	AUTO_BUFFER view = BUFFER_INIT(NODE_RPC_SMALL_MAX);
 	AUTO_BUFFER body = BUFFER_INIT(FRAME_MAX);
 	AUTO_TABLE members = {0};
 
-	if (store.name[0])
-		return store;
-	if (remote_call_once(keyring, contact, RPC_MEMBERS,
-			     ARGUMENTS(members_request_encode, &request), TIMEOUT_MS, &body) &&
-	    table_decode(buffer_bytes(&body), &members) == OK)
-		store = ask_schedulers(keyring, &members);
+	must_ok(members_request_encode(&(struct members_request){.view = VIEW_ALL}, &view));
+	const struct bytes arguments =
+		ARGUMENTS(listing_query_encode, RPC_MEMBERS, buffer_bytes(&view), page);
 
+	if (!remote_call_once(keyring, contact, RPC_MEMBERS, arguments, TIMEOUT_MS, &body) ||
+	    table_decode(buffer_bytes(&body), &members) != OK)
+		return false;
+	*store = ask_schedulers(keyring, &members);
+	snprintf(page->cursor, sizeof(page->cursor), "%.*s", BYTES_ARG(members.next));
+	return page->cursor[0] != '\0';
+}
+
+struct cluster_store cluster_store_query(const struct keyring *keyring, struct addr contact)
+{
+	struct cluster_store store = ask_node(keyring, contact);
+	struct listing_query page = {0};
+	bool has_more = true;
+
+	for (uint32_t i = 0; i < MEMBERS_MAX && has_more && !store.name[0]; i++)
+		has_more = ask_page(keyring, contact, &page, &store);
 	return store;
 }
 

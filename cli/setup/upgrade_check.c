@@ -111,11 +111,11 @@ static void take_census(void *argument)
 	struct census *census = argument;
 	struct listing_query page = {0};
 
-	for (uint32_t i = 0; i < MEMBERS_MAX && count_page(census, &page); i++) {
-		census->is_answered = true;
-		if (!page.cursor[0])
-			break;
-	}
+	for (uint32_t i = 0; i < MEMBERS_MAX && count_page(census, &page); i++)
+		if (!page.cursor[0]) {
+			census->is_answered = true;
+			return;
+		}
 }
 
 /* --- Asking a scheduler for the level --- */

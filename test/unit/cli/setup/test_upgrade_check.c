@@ -27,6 +27,8 @@ struct fake_cluster {
 	uint32_t member_count;
 	const char *last_version; /* the others run RELEASE_OLDEST_PEER */
 	uint64_t level;
+	const char *second_version; /* NULL for that too */
+	bool has_only_first_page;
 };
 
 static struct fake_cluster cluster;
@@ -51,6 +53,8 @@ static const char *member_text(uint32_t member, enum member_column column)
 		return member == 0 ? ROLE_TEXT_SCHEDULER : "worker";
 	if (column == MEMBER_ADDRESS)
 		return "127.0.0.1:9000";
+	if (column == MEMBER_VERSION && member == 1 && cluster.second_version)
+		return cluster.second_version;
 	if (column == MEMBER_VERSION)
 		return is_last ? cluster.last_version : RELEASE_OLDEST_PEER;
 	return "some-text";
@@ -62,6 +66,10 @@ static enum err list_members(struct bytes arguments, struct buffer *body)
 	struct listing_page page;
 
 	must(!listing_page_init(&page, &request, &member_view));
+	if (cluster.has_only_first_page && page.query.cursor[0]) {
+		listing_fini(&page.listing);
+		return ERR_TRUNCATED;
+	}
 	for (uint32_t member = 0; member < cluster.member_count; member++) {
 		const uint8_t key[] = {(uint8_t)(member >> 8), (uint8_t)member};
 
@@ -128,6 +136,21 @@ static void last_member_of_a_large_cluster_counts(void **state)
 	assert_non_null(strstr(reason, "1 running node(s) are older"));
 }
 
+/* The rest might show that the cluster has been upgraded, and that the old node is a straggler. */
+static void part_of_the_members_is_no_answer(void **state)
+{
+	const struct fake_cluster failing = {.member_count = MEMBERS_MAX,
+					     .second_version = TOO_OLD,
+					     .last_version = RELEASE_OLDEST_PEER,
+					     .level = RELEASE_OLDEST_LEVEL,
+					     .has_only_first_page = true};
+	char reason[UPGRADE_REASON_MAX];
+
+	(void)state;
+	assert_int_not_equal(ask_three_peers(failing, reason), UPGRADE_REFUSED);
+	assert_int_equal(level_requests, 0);
+}
+
 static void scheduler_is_asked_for_the_level_once(void **state)
 {
 	struct fake_cluster small = {.member_count = 3,
@@ -148,6 +171,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(last_member_of_a_large_cluster_counts),
+		cmocka_unit_test(part_of_the_members_is_no_answer),
 		cmocka_unit_test(scheduler_is_asked_for_the_level_once),
 	};
 
