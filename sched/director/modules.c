@@ -87,12 +87,12 @@ static const struct director_module commit_pauses_module = {
 };
 
 /* Adds what commits together with a rise of the level. A rise that the store rejects is staged again,
- * and comes here again. The first level of a new cluster is no upgrade. */
+ * and comes here again. */
 static void complete_upgrade(struct director *d, struct staged_upgrade upgrade)
 {
 	char text[AUDIT_TEXT_MAX];
 
-	if (!upgrade.batch || kv_count(d->map) == 0)
+	if (!upgrade.batch || upgrade.is_founding)
 		return;
 	job_numbers_migrate(d, upgrade.batch);
 	lease_history_migrate(d, upgrade.batch);

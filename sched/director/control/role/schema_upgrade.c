@@ -14,8 +14,9 @@
 
 struct schema_upgrade_state {
 	struct schema_version version;
-	uint64_t announced_us; /* when the announced version last changed */
-	bool notes_misses;     /* see schema_upgrade_note_misses() */
+	uint64_t announced_us;      /* when the announced version last changed */
+	uint64_t founding_until_us; /* 0 unless this director has begun a new cluster */
+	bool notes_misses;          /* see schema_upgrade_note_misses() */
 	bool has_missed_level;
 };
 
@@ -103,11 +104,18 @@ static struct staged_upgrade stage(struct director *d, uint32_t version)
 	pending_batch_put(&d->batches, batch, schema_version_key(),
 			  ENCODE_RECORD(d, schema_version_encode, version));
 	d->schema_upgrade->version.upgrade_token = batch->token;
-	return (struct staged_upgrade){.batch = batch, .version = version};
+	const bool is_founding =
+		kv_count(d->map) == 0 || d->now_us < d->schema_upgrade->founding_until_us;
+
+	return (struct staged_upgrade){
+		.batch = batch, .version = version, .is_founding = is_founding};
 }
 
 struct staged_upgrade schema_upgrade_to_oldest(struct director *d)
 {
+	/* A new cluster starts at this version too, and rises once its nodes have reported theirs. */
+	if (kv_count(d->map) == 0)
+		d->schema_upgrade->founding_until_us = d->now_us + UPGRADE_MAX_US;
 	return stage(d, SCHEMA_OLDEST);
 }
 

@@ -9,7 +9,7 @@
 #include "sched/state/schema_version.h"
 
 /* Ends a refusal that blames nodes of an older version. */
-#define HELD_LEVEL_HINT " (a scheduler's max_state_level has the same effect)"
+#define HELD_LEVEL_HINT " (an absent voter or a scheduler's max_state_level has the same effect)"
 
 struct director;
 struct pending_batch;
@@ -43,6 +43,7 @@ enum level_verdict schema_upgrade_verdict(const struct director *d);
 struct staged_upgrade {
 	struct pending_batch *batch; /* NULL if there is none */
 	uint32_t version;
+	bool is_founding; /* part of a new cluster's start, and so no upgrade */
 };
 
 /* Stage the rise to SCHEMA_OLDEST, if the state is older. Call before anything else is staged. */
