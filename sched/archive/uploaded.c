@@ -11,6 +11,7 @@
 #include "core/base/grow.h"
 #include "sched/archive/digest.h"
 #include "sched/archive/file_digest.h"
+#include "sched/archive/link_target.h"
 #include "sched/proto/files/job_inputs.h"
 #include "sched/proto/files/path_pattern.h"
 #include "sched/report/report.h"
@@ -44,8 +45,61 @@ void uploaded_files_init(struct uploaded_files *files)
 	id_map_init(&files->by_name, FILE_NAMES_MAX);
 }
 
-void uploaded_files_compare_tree(struct uploaded_files *files, const struct tree *tree,
-				 struct bytes patterns)
+/* The entries of an upload that are compared. A first pass takes those that match the patterns. A job
+ * can write through a link among them, so a second pass takes the files that those lead to. */
+struct selection {
+	struct bytes patterns;
+	bool is_second_pass;
+	struct id_map targets; /* a set of digest_name() */
+	struct buffer links;   /* the name of each, and that of its target, NUL-terminated */
+};
+
+static void selection_init(struct selection *s, struct bytes patterns)
+{
+	*s = (struct selection){.patterns = patterns, .links = BUFFER_INIT(SIZE_MAX)};
+	id_map_init(&s->targets, FILE_NAMES_MAX);
+}
+
+static bool is_selected(const struct selection *s, const char *name)
+{
+	if (!s->is_second_pass)
+		return download_patterns_match(s->patterns, name);
+	return id_map_find(&s->targets, digest_name(name, strlen(name))) != ID_MAP_NONE;
+}
+
+/* A target that is downloaded under the name that the link has for it shows its own changes. */
+static void select_target(struct selection *s, const char *link)
+{
+	struct link_target target;
+	struct stat st;
+
+	if (s->is_second_pass || !link_target_find(link, &target) || lstat(target.name, &st) != 0 ||
+	    !S_ISREG(st.st_mode))
+		return;
+	if (target.written_name[0] && download_patterns_match(s->patterns, target.written_name))
+		return;
+	(void)!id_map_add(&s->targets, digest_name(target.name, strlen(target.name)), 0);
+	buffer_must_append(&s->links, bytes_of(link, strlen(link) + 1));
+	buffer_must_append(&s->links, bytes_of(target.name, strlen(target.name) + 1));
+}
+
+/* A link has changed if its target has. Releases the selection. */
+static void selection_finish(struct selection *s, struct uploaded_files *files)
+{
+	for (struct bytes rest = buffer_bytes(&s->links); rest.len > 0;) {
+		const char *link = (const char *)bytes_split(rest, '\0', &rest).data;
+		const char *name = (const char *)bytes_split(rest, '\0', &rest).data;
+		const struct uploaded_file *target = uploaded_files_find(files, name);
+
+		if (!target || !target->unchanged)
+			uploaded_files_mark_changed(files, link);
+	}
+	id_map_fini(&s->targets);
+	buffer_fini(&s->links);
+}
+
+static void compare_tree(struct uploaded_files *files, const struct tree *tree,
+			 struct selection *selection)
 {
 	struct manifest_entry entry;
 	char name[PATH_MAX];
@@ -61,13 +115,28 @@ void uploaded_files_compare_tree(struct uploaded_files *files, const struct tree
 			entry.digest =
 				digest_name((const char *)entry.target.data, entry.target.len);
 		bytes_to_string(entry.name, name, sizeof(name));
-		if (!download_patterns_match(patterns, name))
+		if (!is_selected(selection, name))
 			continue;
+		if (S_ISLNK(entry.mode))
+			select_target(selection, name);
 		const bool is_unchanged =
 			has_same_status(&uploaded, name) && path_has_digest(name, entry.digest);
 
 		add_file(files, name, (struct uploaded_file){entry.digest, is_unchanged, false});
 	}
+}
+
+void uploaded_files_compare_tree(struct uploaded_files *files, const struct tree *tree,
+				 struct bytes patterns)
+{
+	struct selection selection;
+
+	selection_init(&selection, patterns);
+	compare_tree(files, tree, &selection);
+	selection.is_second_pass = true;
+	if (selection.links.len > 0)
+		compare_tree(files, tree, &selection);
+	selection_finish(&selection, files);
 }
 
 static void add_entry(struct uploaded_files *files, const char *name, struct tar_reader *reader,
@@ -83,8 +152,8 @@ static void add_entry(struct uploaded_files *files, const char *name, struct tar
 	add_file(files, name, (struct uploaded_file){digest, is_unchanged, is_input});
 }
 
-bool uploaded_files_compare(struct uploaded_files *files, struct verified_file *archive,
-			    struct bytes patterns)
+static bool compare_archive(struct uploaded_files *files, struct verified_file *archive,
+			    struct selection *selection)
 {
 	struct tar_reader *reader =
 		tar_reader_open(verified_file_tar_source(archive, TAR_ANY_FORMAT_OR_GZIP));
@@ -95,13 +164,31 @@ bool uploaded_files_compare(struct uploaded_files *files, struct verified_file *
 
 		while (!strncmp(name, "./", 2))
 			name += 2;
-		if (download_patterns_match(patterns, name))
-			add_entry(files, name, reader, entry, false);
+		if (!is_selected(selection, name))
+			continue;
+		if (entry->kind == TAR_LINK)
+			select_target(selection, name);
+		add_entry(files, name, reader, entry, false);
 	}
 	const char *why = tar_reader_error(reader);
 	const bool ok = !why || report("cannot read the upload to compare the results: %s", why);
 
 	tar_reader_close(reader);
+	return ok;
+}
+
+bool uploaded_files_compare(struct uploaded_files *files, struct verified_file *archive,
+			    struct bytes patterns)
+{
+	struct selection selection;
+
+	selection_init(&selection, patterns);
+	bool ok = compare_archive(files, archive, &selection);
+
+	selection.is_second_pass = true;
+	if (ok && selection.links.len > 0)
+		ok = compare_archive(files, archive, &selection);
+	selection_finish(&selection, files);
 	return ok;
 }
 
