@@ -9,6 +9,7 @@
 #include "cli/client/arguments.h"
 #include "cli/job/follow/follow.h"
 #include "cli/job/follow/printer.h"
+#include "cli/job/sweep/row_contents.h"
 #include "core/base/bytes_ops.h"
 #include "core/os/fd.h"
 
@@ -207,6 +208,7 @@ static int copy_element(struct element_store *store, struct element_copy *copy)
 {
 	struct results_entry *entry = copy->entry;
 	enum results_gap gap = GAP_NONE, output_gap = GAP_NONE;
+	const struct results_entry earlier = *entry;
 	uint32_t replaced;
 	int code = results_directory_add(store->directory, entry->name, &replaced);
 
@@ -227,8 +229,21 @@ static int copy_element(struct element_store *store, struct element_copy *copy)
 	entry->may_lack_versions = copy->download.may_lack_versions;
 	entry->saved_nothing = gap == GAP_NEVER_SAVED;
 	*copy->gap = code == EXIT_OK ? gap : GAP_OTHER;
-	if (*copy->gap != GAP_NONE && *copy->gap != GAP_NEVER_SAVED)
+	if (*copy->gap != GAP_NONE && *copy->gap != GAP_NEVER_SAVED) {
+		if (code == EXIT_OK &&
+		    earlier.stored_attempt == number_of(copy, JOB_COLUMN_ATTEMPT)) {
+			/* What the user has left of this attempt is more than the cluster has. */
+			results_directory_put_back(store->directory, entry->name, replaced);
+			*entry = earlier;
+		}
 		return code;
+	}
+	code = row_contents_list(store->directory, entry->name, copy->contents);
+	entry->contents = buffer_bytes(copy->contents);
+	if (code != EXIT_OK) {
+		*copy->gap = GAP_OTHER;
+		return code;
+	}
 	entry->stored_attempt = (uint32_t)number_of(copy, JOB_COLUMN_ATTEMPT);
 	if (!entry->may_lack_versions)
 		entry->receipt = copy->download.receipt;

@@ -15,10 +15,11 @@ struct element_store {
 	bool has_explained_unsaved;
 };
 
-/* One element of a batch. The caller sets the first three members, and leaves the rest zero. */
+/* One element of a batch. The caller sets the first four members, and leaves the rest zero. */
 struct element_copy {
 	const struct job_detail *detail;
 	struct results_entry *entry;
+	struct buffer *contents; /* for the entry to borrow */
 	enum results_gap *gap;
 
 	struct element_download download;

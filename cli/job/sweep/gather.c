@@ -24,6 +24,7 @@
 #include "cli/job/sweep/element_store.h"
 #include "cli/job/sweep/element_values.h"
 #include "cli/job/sweep/results_table.h"
+#include "cli/job/sweep/row_contents.h"
 #include "cli/job/sweep/sweep_inputs.h"
 #include "core/base/backoff.h"
 #include "core/base/grow.h"
@@ -41,6 +42,7 @@
 struct element {
 	struct results_entry entry; /* its line is empty until it has a row */
 	struct result_lines lines;  /* unless the entry borrows them from the directory */
+	struct buffer contents;     /* likewise */
 	enum results_gap gap;
 	bool has_ended, has_succeeded, is_cancelled;
 	bool is_stale; /* it has been seen waiting or running since its entry was made */
@@ -197,7 +199,7 @@ static void add_element(struct gatherer *g)
 		g->count == 0
 			? g->job.range.first
 			: job_array_next(&g->job.range, g->elements[g->count - 1].entry.index);
-	struct element element = {.entry.index = index};
+	struct element element = {.entry.index = index, .contents = BUFFER_INIT(RESULTS_INDEX_MAX)};
 	struct results_entry entry;
 
 	for (struct bytes rest = g->unvisited;
@@ -253,6 +255,7 @@ static void record_origin(const struct gatherer *g, struct results_entry *entry)
 	const bool is_rerun = g->rerun_shared != 0 && entry->line.len > 0 && !entry->has_succeeded;
 
 	entry->origin.command = origin->command;
+	entry->origin.secrets = origin->secrets;
 	entry->origin.shared = is_rerun ? g->rerun_shared : origin->shared;
 	if (entry->origin.file_times == 0) /* otherwise the row has files of its own */
 		entry->origin.file_times = origin->file_times;
@@ -282,13 +285,20 @@ static void mark_ended(struct gatherer *g, struct element *element)
 	element->has_ended = true;
 }
 
+static bool needs_no_repair(const struct gatherer *g, const struct results_entry *entry)
+{
+	return g->is_catching_up || row_contents_exist(g->directory, entry);
+}
+
 /* An element that never ran has a row, but no directory. */
 static bool is_stored(const struct gatherer *g, const struct element *element)
 {
 	const struct results_entry *entry = &element->entry;
 
-	return entry->line.len > 0 && !element->is_stale &&
-	       (entry->stored_attempt > 0 || !results_directory_has(g->directory, entry->name));
+	if (entry->line.len == 0 || element->is_stale)
+		return false;
+	return entry->stored_attempt > 0 ? needs_no_repair(g, entry)
+					 : !results_directory_has(g->directory, entry->name);
 }
 
 static void forget_element(struct gatherer *g, struct element *element)
@@ -325,12 +335,12 @@ static bool visit_element(struct gatherer *g, const struct job_detail *detail,
 	if (!has_ended && !g->is_last_round)
 		return false;
 	const bool is_current =
-		attempt == 0 ||
-		(attempt == entry->stored_attempt &&
-		 (g->is_catching_up || results_directory_has(g->directory, entry->name)));
+		attempt == 0 || (attempt == entry->stored_attempt && needs_no_repair(g, entry));
 
 	if (has_ended && !is_current)
 		return true;
+	if (attempt == 0)
+		entry->lacks_path = job_detail_cell(detail, JOB_COLUMN_DOWNLOAD).text.len > 0;
 	element->gap = is_current ? results_gap_of_stored(entry) : GAP_HELD_BACK;
 	if (!element->has_ended) /* an earlier command may not have got that far */
 		element->needs_confirmation = is_current && entry->receipt != 0;
@@ -406,6 +416,7 @@ static int visit_batch(struct gatherer *g, struct batch *batch)
 		copied[count] = element;
 		copies[count++] = (struct element_copy){.detail = &batch->details[i],
 							.entry = &element->entry,
+							.contents = &element->contents,
 							.gap = &element->gap};
 	}
 	if (code == EXIT_OK)
@@ -664,29 +675,16 @@ static int gather_elements(struct gatherer *g, struct results_release_request *c
 	return code;
 }
 
-static bool has_earlier_success(const struct results_directory *d)
-{
-	struct results_entry entry;
-
-	for (struct bytes rest = d->entries;
-	     d->header.is_resumed && results_index_next(&rest, &entry);)
-		if (results_entry_has_all_paths(&entry))
-			return true;
-	return false;
-}
-
 static int finish(struct gatherer *g, const struct results_release_request *confirmation)
 {
-	struct results_gaps gaps = {.is_cancelled = g->is_cancelled,
-				    .has_earlier_success = has_earlier_success(g->directory)};
+	struct results_gaps gaps = {.is_cancelled = g->is_cancelled};
 	int code = EXIT_OK;
 
 	for (const struct element *e = g->elements; e < g->elements + g->count; e++) {
 		const bool needs_own_retry =
 			e->gap == GAP_NEVER_SAVED && e->is_cancelled && !g->is_cancelled;
 
-		results_gaps_add(&gaps, &e->entry, needs_own_retry ? GAP_CANCELLED : e->gap,
-				 e->has_succeeded);
+		results_gaps_add(&gaps, &e->entry, needs_own_retry ? GAP_CANCELLED : e->gap);
 	}
 	/* For these, the cluster keeps nothing that the directory lacks. */
 	const uint32_t settled = gaps.counts[GAP_NONE] + gaps.counts[GAP_NEVER_SAVED] +
@@ -765,8 +763,10 @@ void gather_mention(const struct command_line *line, struct id job)
 
 static void gatherer_fini(struct gatherer *g)
 {
-	for (uint32_t i = 0; i < g->count; i++)
+	for (uint32_t i = 0; i < g->count; i++) {
 		result_lines_fini(&g->elements[i].lines);
+		buffer_fini(&g->elements[i].contents);
+	}
 	free(g->elements);
 	download_series_fini(&g->store.downloads);
 	table_inputs_fini(&g->input_names);

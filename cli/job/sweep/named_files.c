@@ -1,6 +1,7 @@
 /* Splits commands into words, and looks each up as the job would. */
 #include "cli/job/sweep/named_files.h"
 
+#include <ctype.h>
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
@@ -15,16 +16,71 @@
 
 /* --- Words --- */
 
-static void add_word(struct named_files *files, struct bytes word, const struct columns *columns)
+/* Removes $NAME or ${NAME} from the start of `text`, and returns the name. It is empty if there is none. */
+static struct bytes take_variable(struct bytes *text)
 {
-	const bool may_be_in_place = bytes_has_prefix(word, BYTES("/")) ||
-				     files->directory.len + files->search_path.len > 0 ||
-				     columns_appear_in(columns, word);
+	struct bytes rest = *text;
+	const bool has_braces = bytes_strip_prefix(&rest, BYTES("${"));
+	size_t len = 0;
 
-	if (word.len == 0 || word.len >= PATH_MAX || !may_be_in_place)
+	if (!has_braces && !bytes_strip_prefix(&rest, BYTES("$")))
+		return BYTES("");
+	while (len < rest.len && (isalnum(rest.data[len]) || rest.data[len] == '_'))
+		len++;
+	*text = bytes_of(rest.data + len, rest.len - len);
+	if (has_braces && !bytes_strip_prefix(text, BYTES("}")))
+		return BYTES("");
+	return bytes_of(rest.data, len);
+}
+
+/* The position of the column that has this variable, or the count. */
+static uint32_t find_column(const struct named_files *files, const struct columns *columns,
+			    struct bytes variable)
+{
+	if (files->variable)
+		return bytes_equal(variable, bytes_str(files->variable)) ? 0 : columns->count;
+	if (!bytes_strip_prefix(&variable, BYTES(COLUMN_VARIABLE_PREFIX)))
+		return columns->count;
+	return columns_find_variable(columns, variable);
+}
+
+/* Replaces the variable of each column by its placeholder. */
+static void append_with_placeholders(const struct named_files *files, struct bytes word,
+				     const struct columns *columns, char out[PATH_MAX])
+{
+	while (word.len > 0) {
+		struct bytes after = word;
+		const uint32_t column = find_column(files, columns, take_variable(&after));
+
+		if (column < columns->count) {
+			text_append(out, PATH_MAX, "{%.*s}", BYTES_ARG(columns->names[column]));
+			word = after;
+		} else {
+			text_append(out, PATH_MAX, "%c", word.data[0]);
+			word = bytes_of(word.data + 1, word.len - 1);
+		}
+	}
+}
+
+/* `start` is where a script has changed its directory to, or empty. */
+static void add_word(struct named_files *files, struct bytes start, struct bytes word,
+		     const struct columns *columns)
+{
+	char path[PATH_MAX] = "";
+
+	if (word.len == 0 || start.len + word.len >= PATH_MAX)
 		return;
-	buffer_must_append(&files->words, word);
-	buffer_must_append(&files->words, bytes_of("", 1));
+	if (start.len > 0) {
+		append_with_placeholders(files, start, columns, path);
+		text_append(path, sizeof(path), "/");
+	}
+	append_with_placeholders(files, word, columns, path);
+	const bool may_be_in_place = path[0] == '/' ||
+				     files->directory.len + files->search_path.len > 0 ||
+				     columns_appear_in(columns, bytes_str(path));
+
+	if (may_be_in_place)
+		buffer_must_append(&files->words, bytes_of(path, strlen(path) + 1));
 }
 
 static size_t word_length(struct bytes text)
@@ -36,28 +92,79 @@ static size_t word_length(struct bytes text)
 	return len;
 }
 
+/* What the earlier words of an argument say about the next one. */
+struct script {
+	struct bytes directory; /* of the last `cd` */
+	bool follows_cd;
+	enum { NO_REDIRECTION, AFTER_ARROW, AFTER_ARROW_AND_QUOTE } redirection;
+};
+
+/* After `'>' `, as in grep's pattern, the quote has closed a text instead of opening a file's name. */
+static void take_separator(struct script *script, char separator, bool is_escaped)
+{
+	const bool is_after_arrow = script->redirection == AFTER_ARROW;
+
+	if ((separator == '>' && !is_escaped) || (separator == ' ' && is_after_arrow))
+		script->redirection = AFTER_ARROW;
+	else if ((separator == '"' || separator == '\'') && is_after_arrow)
+		script->redirection = AFTER_ARROW_AND_QUOTE;
+	else
+		script->redirection = NO_REDIRECTION;
+}
+
+static void add_script_word(struct named_files *files, const struct script *script,
+			    struct bytes word, const struct columns *columns)
+{
+	if (script->redirection != NO_REDIRECTION)
+		return;
+	add_word(files, BYTES(""), word, columns);
+	if (script->directory.len > 0 && word.data[0] != '/')
+		add_word(files, script->directory, word, columns);
+}
+
 /* The argument, and the words and quoted texts in it, but for the targets of `>`. */
 static void add_argument(struct named_files *files, struct bytes rest,
 			 const struct columns *columns)
 {
-	bool is_target = false;
+	struct script script = {0};
+	bool is_escaped = false;
 
 	if (word_length(rest) < rest.len)
-		add_word(files, rest, columns);
+		add_word(files, BYTES(""), rest, columns);
 	while (rest.len > 0) {
-		const size_t len = word_length(rest), taken = len > 0 ? len : 1;
-		const char first = (char)rest.data[0];
+		const struct bytes word = bytes_of(rest.data, word_length(rest));
+		const size_t taken = word.len > 0 ? word.len : 1;
+		const char last = (char)rest.data[taken - 1];
 
-		if (len > 0 && !is_target)
-			add_word(files, bytes_of(rest.data, len), columns);
 		rest = bytes_of(rest.data + taken, rest.len - taken);
-		if ((first == '"' || first == '\'') && !is_target) {
-			const struct bytes quoted = bytes_before(rest, (uint8_t)first);
+		if (word.len > 0) {
+			add_script_word(files, &script, word, columns);
+			if (script.follows_cd)
+				script.directory = word;
+			script.follows_cd = bytes_equal(word, BYTES("cd"));
+			script.redirection = NO_REDIRECTION;
+		} else {
+			take_separator(&script, last, is_escaped);
+		}
+		if (last == '"' || last == '\'') {
+			const struct bytes quoted = bytes_before(rest, (uint8_t)last);
 
 			if (quoted.len < rest.len && word_length(quoted) < quoted.len)
-				add_word(files, quoted, columns);
+				add_script_word(files, &script, quoted, columns);
 		}
-		is_target = first == '>' || (is_target && strchr(" \"'", first));
+		is_escaped = last == '\\';
+	}
+}
+
+static void add_variables(struct named_files *files, const struct columns *columns)
+{
+	struct unpack u;
+
+	for (uint32_t left = unpack_init_array(&u, files->spec->env); left > 0; left--) {
+		struct bytes value;
+
+		(void)bytes_split(unpack_text(&u, JOB_TEXT_MAX), '=', &value);
+		add_word(files, BYTES(""), value, columns);
 	}
 }
 
@@ -94,9 +201,10 @@ static struct bytes find_search_path(const struct job_spec *spec)
 }
 
 void named_files_init(struct named_files *files, const struct job_spec *spec,
-		      const struct columns *columns, uint64_t outputs)
+		      struct columns *columns, uint64_t outputs)
 {
 	const uint32_t step_count = job_spec_is_gang(spec) ? 1 : job_spec_step_count(spec);
+	const uint32_t value_count = columns->count;
 	struct unpack u;
 
 	*files = (struct named_files){.spec = spec,
@@ -104,17 +212,22 @@ void named_files_init(struct named_files *files, const struct job_spec *spec,
 				      .directory = find_directory(spec),
 				      .search_path = find_search_path(spec),
 				      .outputs = outputs};
+	if (spec->columns.len == 0)
+		files->variable = value_count > 0 ? "WITAN_LINE" : "WITAN_INDEX";
+	if (value_count == 0)
+		columns->names[columns->count++] = BYTES("index");
 	for (uint32_t i = 0; i < step_count; i++)
 		for (uint32_t left = unpack_init_array(&u, job_spec_step(spec, i).command);
 		     left > 0; left--)
 			add_argument(files, unpack_text(&u, JOB_TEXT_MAX), columns);
 	/* A script can read any column from its variable. */
-	for (uint32_t i = 0; i < columns->count; i++) {
+	for (uint32_t i = 0; i < value_count; i++) {
 		char word[COLUMN_NAME_MAX + sizeof("{}")];
 
 		snprintf(word, sizeof(word), "{%.*s}", BYTES_ARG(columns->names[i]));
-		add_word(files, bytes_str(word), columns);
+		add_word(files, BYTES(""), bytes_str(word), columns);
 	}
+	add_variables(files, columns);
 }
 
 void named_files_fini(struct named_files *files)
@@ -182,6 +295,12 @@ static bool find_file(const struct named_files *files, struct bytes word, const 
 	}
 	return !has_image && !columns_appear_in(row, word) &&
 	       find_program(files->search_path, name, out);
+}
+
+bool named_files_depend_on_row(const struct named_files *files, const struct columns *columns)
+{
+	return columns_appear_in(columns, buffer_bytes(&files->words)) ||
+	       columns_appear_in(columns, files->directory);
 }
 
 void named_files_visit(struct named_files *files, const struct columns *row, bool of_row,

@@ -1,4 +1,4 @@
-/* Finds the files in place that a sweep's command or a row's values name.
+/* Finds the files in place that a sweep's command, its variables or a row's values name.
  *
  * Any word may be a path, so the words that name what the jobs write are told by having named no file
  * before the first run. */
@@ -14,14 +14,18 @@ struct named_files {
 	struct buffer words;    /* each with a NUL after it; they may have columns */
 	struct bytes directory; /* where relative paths start, if that is in place; likewise */
 	struct bytes search_path;
-	uint64_t outputs; /* these words are passed over */
-	uint64_t found;   /* these have named a file so far */
+	const char *variable; /* of the only column, unless the sweep has a table; else NULL */
+	uint64_t outputs;     /* these words are passed over */
+	uint64_t found;       /* these have named a file so far */
 };
 
 typedef void named_file_visitor(void *context, const char *path);
 
+/* `columns` are those of sweep_read_columns(). If there are none, this adds one for the index. */
 void named_files_init(struct named_files *files, const struct job_spec *spec,
-		      const struct columns *columns, uint64_t outputs);
+		      struct columns *columns, uint64_t outputs);
+/* Whether any file depends on the values in a row. */
+bool named_files_depend_on_row(const struct named_files *files, const struct columns *columns);
 /* Visit the regular files that depend on the values in `row` if `of_row`, and else the others. */
 void named_files_visit(struct named_files *files, const struct columns *row, bool of_row,
 		       named_file_visitor *visitor, void *context);

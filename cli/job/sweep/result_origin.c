@@ -5,19 +5,19 @@
 
 #include "cli/job/sweep/results_index.h"
 
-static uint64_t hash_numbers(uint64_t command, uint64_t shared, uint64_t own)
+static uint64_t hash_version_with(const struct result_origin *origin, uint64_t own)
 {
 	uint8_t encoded[3 * sizeof(uint64_t)];
 
-	put_u64(encoded, command);
-	put_u64(encoded + sizeof(uint64_t), shared);
+	put_u64(encoded, origin->command);
+	put_u64(encoded + sizeof(uint64_t), origin->shared ^ origin->secrets);
 	put_u64(encoded + 2 * sizeof(uint64_t), own);
 	return get_u64(results_values_hash(&(struct bytes){encoded, sizeof(encoded)}, 1).b) | 1;
 }
 
 uint64_t result_origin_hash(const struct result_origin *origin)
 {
-	return hash_numbers(origin->command, origin->shared, origin->own ^ origin->named);
+	return hash_version_with(origin, origin->own ^ origin->named);
 }
 
 struct version_text result_origin_version(const struct result_origin *origin)
@@ -26,7 +26,7 @@ struct version_text result_origin_version(const struct result_origin *origin)
 
 	if (origin->command != ORIGIN_UNRECORDED && origin->command != 0 && origin->shared != 0)
 		snprintf(text.s, sizeof(text.s), "v%08x",
-			 (uint32_t)(hash_numbers(origin->command, origin->shared, 0) >> 32));
+			 (uint32_t)(hash_version_with(origin, 0) >> 32));
 	return text;
 }
 
@@ -57,6 +57,8 @@ enum origin_match result_origin_compare(const struct result_origin *earlier, boo
 		return ORIGIN_OTHER_COMMAND;
 	if (earlier->shared != 0 && earlier->shared != now->shared)
 		return ORIGIN_OTHER_SHARED;
+	if (earlier->shared != 0 && earlier->secrets != now->secrets)
+		return ORIGIN_OTHER_SECRETS;
 	if (now->own == ORIGIN_UNREADABLE && earlier->own != ORIGIN_UNREADABLE)
 		return ORIGIN_LOST_INPUT;
 	if (earlier->shared != 0)
@@ -65,5 +67,5 @@ enum origin_match result_origin_compare(const struct result_origin *earlier, boo
 		return ORIGIN_UNKNOWN;
 	if (earlier->file_times != now->file_times)
 		return ORIGIN_OTHER_SHARED;
-	return coverage.has_files_in_place ? unrecorded : ORIGIN_SAME;
+	return coverage.has_files_in_place || now->secrets != 0 ? unrecorded : ORIGIN_SAME;
 }

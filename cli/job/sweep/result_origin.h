@@ -1,6 +1,6 @@
 /* What a row's result came from, and whether the present command would give the same. No I/O.
  *
- * The command and the shared files make the *version* of a sweep. Each row may have its own input too. */
+ * The command, its secrets and the shared files make the *version* of a sweep. Each row may have its own input too. */
 #pragma once
 
 #include <stdbool.h>
@@ -14,7 +14,8 @@
 struct result_origin {
 	uint64_t command;
 	uint64_t shared;
-	uint64_t own;   /* also 0 if the rows have no files of their own */
+	uint64_t secrets; /* also 0 if there are none */
+	uint64_t own;     /* also 0 if the rows have no files of their own */
 	uint64_t named; /* of the files in place that the row's values name; 0 if there are none */
 	uint64_t outputs; /* only in a directory's header; see named_files.h */
 	/* The sizes and times of all uploaded files, which an entry without `shared` has instead. */
@@ -29,6 +30,7 @@ enum origin_match {
 	/* For the rest, the user decides. */
 	ORIGIN_OTHER_COMMAND,
 	ORIGIN_OTHER_SHARED,
+	ORIGIN_OTHER_SECRETS,
 	ORIGIN_LOST_INPUT,
 	ORIGIN_OTHER_NAMED, /* the row itself may have changed that file */
 	ORIGIN_UNKNOWN,
@@ -45,7 +47,7 @@ struct origin_coverage {
 enum origin_match result_origin_compare(const struct result_origin *earlier, bool was_kept,
 					const struct result_origin *now,
 					struct origin_coverage coverage);
-/* Of the command, the shared files and the row's input. Never 0. */
+/* Of the version and the row's input. Never 0. */
 uint64_t result_origin_hash(const struct result_origin *origin);
 
 struct version_text {

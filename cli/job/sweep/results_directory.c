@@ -351,8 +351,10 @@ void results_directory_record_job(const char *path, struct id job, const char *n
 	struct results_directory d;
 
 	if (open_or_create(&d, path) == EXIT_OK && try_to_lock(&d) && !has_visible_files(d.fd)) {
-		d.header = (struct results_header){
-			.job = job, .origin = start->origin, .settings = start->settings};
+		d.header = (struct results_header){.job = job,
+						   .origin = start->origin,
+						   .secrets_salt = start->secrets_salt,
+						   .settings = start->settings};
 		if (claim(&d, named_by) == EXIT_OK)
 			(void)results_directory_write_index(&d, start->entries);
 	}

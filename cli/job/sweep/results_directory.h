@@ -28,6 +28,7 @@ struct results_directory {
 /* What `witan run` knows of its job, for a directory that is new. */
 struct results_start {
 	struct result_origin origin;
+	struct id secrets_salt;
 	uint64_t settings;
 	struct bytes entries; /* may be empty */
 };

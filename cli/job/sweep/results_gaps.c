@@ -35,12 +35,12 @@ static const struct gap_text {
 };
 
 void results_gaps_add(struct results_gaps *gaps, const struct results_entry *entry,
-		      enum results_gap gap, bool has_succeeded)
+		      enum results_gap gap)
 {
 	gaps->total++;
 	gaps->may_lack_versions = gaps->may_lack_versions || entry->may_lack_versions;
-	gaps->succeeded += has_succeeded;
-	gaps->lacking_path += has_succeeded && entry->lacks_path;
+	if (gap == GAP_NONE && entry->lacks_path && gaps->lacking_path++ == 0)
+		gaps->first_lacking_index = entry->index;
 	if (gaps->counts[gap]++ == 0)
 		gaps->first_index[gap] = entry->index;
 }
@@ -81,13 +81,12 @@ int results_gaps_report(const struct results_gaps *gaps, struct id job, const ch
 	for (enum results_gap gap = GAP_NONE + 1; gap < GAP_COUNT; gap++)
 		if (gaps->counts[gap] > 0)
 			report_gap(gaps, gap, job, directory);
-	/* As in a merged download, a path that no element has is an error. */
-	if (gaps->lacking_path > 0 && gaps->lacking_path == gaps->succeeded &&
-	    !gaps->has_earlier_success)
-		return fail(EXIT_ERROR, "no element left a file for every --download path");
 	if (gaps->lacking_path > 0)
-		fail(EXIT_OK, "warning: %u of %u elements left no file for a --download path",
-		     gaps->lacking_path, gaps->total);
+		return fail(EXIT_ERROR,
+			    "%u of %u elements (%s %u) left no file for a --download path",
+			    gaps->lacking_path, gaps->total,
+			    gaps->lacking_path == 1 ? "index" : "first index",
+			    gaps->first_lacking_index);
 	/* Cut output is all that the cluster has, so it only gets a warning. */
 	return gaps->counts[GAP_NONE] + gaps->counts[GAP_CUT] == gaps->total ? EXIT_OK : EXIT_ERROR;
 }

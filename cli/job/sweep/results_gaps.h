@@ -19,11 +19,11 @@ enum results_gap {
 
 /* Start with all other members zero. */
 struct results_gaps {
-	bool is_cancelled;        /* the job, so it cannot run again */
-	bool has_earlier_success; /* with a file for every --download path */
-	bool may_lack_versions;   /* in some element */
-	uint32_t total, succeeded;
-	uint32_t lacking_path; /* successes that left no file for a --download path */
+	bool is_cancelled;      /* the job, so it cannot run again */
+	bool may_lack_versions; /* in some element */
+	uint32_t total;
+	uint32_t lacking_path; /* those without a gap that left no file for a --download path */
+	uint32_t first_lacking_index;
 	uint32_t counts[GAP_COUNT];
 	uint32_t first_index[GAP_COUNT];
 };
@@ -37,6 +37,6 @@ static inline enum results_gap results_gap_of_stored(const struct results_entry 
 
 /* Call for each element, in index order. */
 void results_gaps_add(struct results_gaps *gaps, const struct results_entry *entry,
-		      enum results_gap gap, bool has_succeeded);
+		      enum results_gap gap);
 /* Prints a line for each cause, and returns the exit code. */
 int results_gaps_report(const struct results_gaps *gaps, struct id job, const char *directory);

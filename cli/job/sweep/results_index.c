@@ -29,7 +29,8 @@ CODEC_TABLE(results_header, results_header, FIELD_CUSTOM(is_resumed, index_versi
 	    FIELD_STR(named_by), FIELD_BIN(line, RESULTS_INDEX_MAX),
 	    FIELDS_IF_SET(FIELD_BOOL(has_exact_table), FIELD_U64(origin.command),
 			  FIELD_U64(origin.file_times), FIELD_U64(settings), FIELD_STR(pending_key)),
-	    FIELDS_IF_SET(FIELD_U64(origin.shared)), FIELDS_IF_SET(FIELD_U64(origin.outputs)));
+	    FIELDS_IF_SET(FIELD_U64(origin.shared)), FIELDS_IF_SET(FIELD_U64(origin.outputs)),
+	    FIELDS_IF_SET(FIELD_U64(origin.secrets), FIELD_ID(secrets_salt)));
 CODEC_TABLE(results_entry, results_entry, FIELD_U32(index), FIELD_STR(name),
 	    FIELD_U32(stored_attempt), FIELD_BOOL(lacks_path), FIELD_BIN(line, RESULTS_INDEX_MAX),
 	    FIELDS_OPTIONAL(FIELD_U32(stdout_name), FIELD_U32(stderr_name),
@@ -39,7 +40,8 @@ CODEC_TABLE(results_entry, results_entry, FIELD_U32(index), FIELD_STR(name),
 			  FIELD_BOOL(has_succeeded), FIELD_BOOL(is_cut), FIELD_BOOL(is_forgotten),
 			  FIELD_U64(origin.command), FIELD_U64(origin.file_times)),
 	    FIELDS_IF_SET(FIELD_U64(origin.shared), FIELD_U64(origin.own), FIELD_U64(kept_for)),
-	    FIELDS_IF_SET(FIELD_U64(origin.named)));
+	    FIELDS_IF_SET(FIELD_U64(origin.named)),
+	    FIELDS_IF_SET(FIELD_U64(origin.secrets), FIELD_BIN(contents, RESULTS_INDEX_MAX)));
 
 struct id results_values_hash(const struct bytes *values, uint32_t count)
 {

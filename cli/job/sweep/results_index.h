@@ -23,6 +23,7 @@ struct results_header {
 	struct bytes line;                  /* the table's first */
 	bool has_exact_table;               /* results.jsonl is ours */
 	struct result_origin origin;        /* of the job's elements */
+	struct id secrets_salt;             /* see secrets_hash.h */
 	uint64_t settings;                  /* a hash of all the job's options, or 0 */
 	/* The idempotency key of a submission whose answer has not been recorded, or "". */
 	char pending_key[JOB_KEY_MAX + 1];
@@ -32,7 +33,7 @@ struct results_entry {
 	uint32_t index;
 	char name[ELEMENT_NAME_MAX + 1]; /* of its directory */
 	uint32_t stored_attempt;         /* whose files and output are all there; 0 for none */
-	bool lacks_path;                 /* it succeeded, but left no file for a --download path */
+	bool lacks_path;                 /* it left no file for a --download path */
 	struct bytes line;               /* in the table; empty until the element has ended */
 	/* Which name the output has: 1 for `stdout`, 2 for `stdout~1`, and so on; 0 if it is absent. */
 	uint32_t stdout_name, stderr_name;
@@ -49,19 +50,14 @@ struct results_entry {
 	struct result_origin origin;
 	uint64_t
 		kept_for; /* the result_origin_hash() of another, for which it has been kept; or 0 */
+	struct bytes contents; /* see row_contents.h */
 };
 
-/* It has succeeded, and all that it has left was stored. */
+/* It has succeeded, and has left all that was asked for, and that was stored. */
 static inline bool results_entry_is_complete(const struct results_entry *entry)
 {
 	return entry->has_succeeded && entry->stored_attempt > 0 && !entry->saved_nothing &&
-	       !entry->is_cut;
-}
-
-/* It is complete, and has a file for every --download path. */
-static inline bool results_entry_has_all_paths(const struct results_entry *entry)
-{
-	return results_entry_is_complete(entry) && !entry->lacks_path;
+	       !entry->lacks_path && !entry->is_cut;
 }
 
 /* Identifies a row by its values, in the order of the directory's columns. */

@@ -29,7 +29,6 @@ enum own_column {
 
 #define INPUTS_POSITION ((uint32_t)OWN_STATE)
 #define CELLS_MAX       (OWN_COUNT + COLUMNS_MAX)
-#define MISSING_FILE    "no-file"
 /* It is not in the lines of the index, so that those of all releases have the same columns. */
 #define VERSION_COLUMN "sweep_version"
 
@@ -234,11 +233,10 @@ static struct listing_cell seconds_between(struct listing_cell start, struct lis
 	return (struct listing_cell){.kind = CELL_DECIMAL, .number = elapsed_us / 1000 * 1000};
 }
 
-static struct listing_cell missing_cell(enum results_gap gap, bool lacks_path)
+static struct listing_cell missing_cell(enum results_gap gap)
 {
-	if (gap != GAP_NONE)
-		return text_cell(bytes_str(missing_words[gap]));
-	return lacks_path ? text_cell(BYTES(MISSING_FILE)) : (struct listing_cell){0};
+	return gap == GAP_NONE ? (struct listing_cell){0}
+			       : text_cell(bytes_str(missing_words[gap]));
 }
 
 void results_table_row(const struct table *job, const struct results_entry *entry,
@@ -249,6 +247,8 @@ void results_table_row(const struct table *job, const struct results_entry *entr
 	const struct listing_cell reason = read_cell(job, JOB_COLUMN_REASON);
 	const struct listing_cell failure = read_cell(job, JOB_COLUMN_FAILURE);
 	const struct listing_cell attempt = read_cell(job, JOB_COLUMN_ATTEMPT);
+	/* Without the director's verdict, the state does not show that a file is missing. */
+	const bool lacks_verdict = gap == GAP_NONE && entry->has_succeeded && entry->lacks_path;
 	const struct listing_cell own[OWN_COUNT] = {
 		[OWN_INDEX] = {.kind = CELL_U64, .number = entry->index},
 		[OWN_DIRECTORY] = text_cell(bytes_str(attempt.number > 0 ? entry->name : "")),
@@ -260,7 +260,7 @@ void results_table_row(const struct table *job, const struct results_entry *entr
 		[OWN_STARTED] = started,
 		[OWN_ENDED] = ended,
 		[OWN_SECONDS] = seconds_between(started, ended),
-		[OWN_MISSING] = missing_cell(gap, entry->has_succeeded && entry->lacks_path)};
+		[OWN_MISSING] = missing_cell(lacks_verdict ? GAP_NEVER_SAVED : gap)};
 
 	write_lines(own, inputs, true, out);
 }
@@ -270,7 +270,7 @@ void results_table_forgotten_row(uint32_t index, const struct columns *names,
 {
 	const struct listing_cell own[OWN_COUNT] = {
 		[OWN_INDEX] = {.kind = CELL_U64, .number = index},
-		[OWN_MISSING] = missing_cell(GAP_FORGOTTEN, false)};
+		[OWN_MISSING] = missing_cell(GAP_FORGOTTEN)};
 	struct columns inputs = *names;
 
 	memset(inputs.values, 0, sizeof(inputs.values));

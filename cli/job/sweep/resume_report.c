@@ -22,6 +22,7 @@ static const char *const run_reasons[RUN_REASON_COUNT] = {
 static const char *const differences[ORIGIN_MATCH_COUNT] = {
 	[ORIGIN_OTHER_COMMAND] = "came from another command",
 	[ORIGIN_OTHER_SHARED] = "came from shared files that have changed since",
+	[ORIGIN_OTHER_SECRETS] = "came from other secrets",
 	[ORIGIN_LOST_INPUT] = "came from an input that can no longer be read",
 	[ORIGIN_OTHER_NAMED] = "named a file that has changed since",
 	[ORIGIN_UNKNOWN] = "came from a command and files that were not recorded",
@@ -94,9 +95,9 @@ int resume_ask(const struct sweep_plan *plan, const char *directory, enum earlie
 	return fail(EXIT_USAGE, "nothing was submitted; answer `keep` or `repeat`");
 }
 
-static void report_kept(const struct sweep_plan *plan, const char *directory)
+static void report_assumed(const struct sweep_plan *plan)
 {
-	const struct row_group *assumed = &plan->kept[ORIGIN_ASSUMED], *lacking = &plan->lacking;
+	const struct row_group *assumed = &plan->kept[ORIGIN_ASSUMED];
 
 	if (assumed->count > 0)
 		fail(EXIT_OK,
@@ -104,11 +105,6 @@ static void report_kept(const struct sweep_plan *plan, const char *directory)
 		     "count "
 		     "from now on; `--earlier-rows repeat` runs them again: %s",
 		     assumed->count, plural(assumed->count), list_names(assumed).s);
-	if (lacking->count > 0)
-		fail(EXIT_OK,
-		     "warning: %u kept row%s left no file for a --download path; to run a row "
-		     "again, delete its directory in %s: %s",
-		     lacking->count, plural(lacking->count), directory, list_names(lacking).s);
 }
 
 void resume_report(const struct sweep_plan *plan, const char *directory, bool is_first)
@@ -127,5 +123,5 @@ void resume_report(const struct sweep_plan *plan, const char *directory, bool is
 		     "moving the result%s of %u corrected or deleted row%s to %s/.replaced: %s",
 		     plural(plan->removed.count), plan->removed.count, plural(plan->removed.count),
 		     directory, list_names(&plan->removed).s);
-	report_kept(plan, directory);
+	report_assumed(plan);
 }

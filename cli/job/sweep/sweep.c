@@ -9,6 +9,8 @@
 #include "cli/job/submit/idempotency_key.h"
 #include "cli/job/submit/request.h"
 #include "cli/job/sweep/results_table.h"
+#include "cli/job/sweep/row_contents.h"
+#include "cli/job/sweep/secrets_hash.h"
 #include "cli/job/sweep/sweep_rows.h"
 #include "core/base/bytes_ops.h"
 #include "core/base/must.h"
@@ -167,9 +169,9 @@ int sweep_find_earlier_run(struct sweep *sweep, struct client *c, enum earlier_r
 
 /* --- The plan --- */
 
-static bool has_directory(void *directory, const char *name)
+static bool has_contents(void *directory, const struct results_entry *entry)
 {
-	return results_directory_has(directory, name);
+	return row_contents_exist(directory, entry);
 }
 
 static int build_plan(struct sweep *sweep, struct sweep_request request)
@@ -182,12 +184,28 @@ static int build_plan(struct sweep *sweep, struct sweep_request request)
 	return EXIT_OK;
 }
 
+/* The user may have changed nothing but the table, and not expect that to concern the other rows. */
+static void mention_uploaded_table(const struct sweep *sweep, struct origin_coverage coverage)
+{
+	const struct sweep_plan *plan = &sweep->plan;
+	const char *table = sweep->submission->line_file.path;
+	const bool is_table_edited = plan->running[RUN_NEW].count > 0 || plan->removed.count > 0;
+
+	if (table[0] && is_table_edited && coverage.has_shared_uploads &&
+	    plan->kept[ORIGIN_OTHER_SHARED].count > 0)
+		fail(EXIT_OK,
+		     "if %s is in an uploaded directory, it is a shared file; list it in "
+		     ".witanignore unless the jobs read it",
+		     table);
+}
+
 static int decide_plan(struct sweep *sweep, struct sweep_request request)
 {
 	int code = build_plan(sweep, request);
 
 	if (code != EXIT_OK || sweep->plan.undecided_count == 0)
 		return code;
+	mention_uploaded_table(sweep, request.coverage);
 	code = resume_ask(&sweep->plan, sweep->directory.path, &sweep->earlier_rows);
 	return code == EXIT_OK ? build_plan(sweep, request) : code;
 }
@@ -206,7 +224,7 @@ static int plan_rows(struct sweep *sweep, const struct job_array *range,
 		.is_named = columns_find(&rows.columns, bytes_str(named_by)) < rows.columns.count,
 		.coverage = files->coverage,
 		.entries = sweep->directory.entries,
-		.has_directory = has_directory,
+		.has_contents = has_contents,
 		.context = &sweep->directory,
 		.followed = followed};
 
@@ -284,6 +302,11 @@ int sweep_make_plan(struct sweep *sweep, struct client *c, const struct job_arra
 			sweep->line, submission, &spec, &range,
 			needs_file_times(sweep->directory.entries),
 			known_outputs(&sweep->directory, sweep->start.origin.command), &files);
+	sweep->start.secrets_salt = sweep->directory.header.secrets_salt;
+	if (code == EXIT_OK)
+		code = secrets_hash(spec.exec_options.secrets, &sweep->start.secrets_salt,
+				    &sweep->start.origin.secrets);
+	files.secrets = sweep->start.origin.secrets;
 	sweep->start.origin.shared = files.shared;
 	sweep->start.origin.outputs = files.outputs;
 	if (code == EXIT_OK && (sweep->is_resumed || files.own.len + files.named.len > 0))
@@ -299,6 +322,7 @@ static void begin_header(struct sweep *sweep)
 	struct results_header *header = &sweep->directory.header;
 
 	header->is_resumed = true;
+	header->secrets_salt = sweep->start.secrets_salt;
 	header->line = buffer_bytes(&sweep->header_line);
 }
 

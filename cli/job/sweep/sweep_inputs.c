@@ -15,6 +15,7 @@
 #include "cli/job/sweep/file_rows.h"
 #include "cli/job/sweep/named_files.h"
 #include "cli/job/sweep/results_index.h"
+#include "cli/job/sweep/sweep_rows.h"
 #include "core/base/bytes_ops.h"
 #include "core/os/fd.h"
 #include "sched/job/arrays/row.h"
@@ -62,14 +63,30 @@ static void visit_rows(const struct line_file *table, const struct job_array *ra
 	struct bytes rest = buffer_bytes(&table->text);
 	struct columns row;
 
-	columns_read(buffer_bytes(&table->columns), &row);
+	sweep_read_columns(table, &row);
 	for (uint32_t number = 1; rest.len > 0; number++) {
 		const struct bytes line = bytes_split(rest, '\n', &rest);
 
-		if (job_array_contains(range, number) &&
-		    row_decode(line, row.values, row.count, &values))
+		if (!job_array_contains(range, number))
+			continue;
+		row.values[0] = line; /* all that a list of lines has */
+		if (table->columns.len == 0 || row_decode(line, row.values, row.count, &values))
 			visitor(context, &row);
 	}
+}
+
+/* `row` has one column, which gets each index. */
+static void visit_indexes(const struct job_array *range, struct columns *row, row_visitor *visitor,
+			  void *context)
+{
+	char text[sizeof("4294967295")];
+
+	for (uint32_t i = range->first; i <= range->last; i = job_array_next(range, i)) {
+		snprintf(text, sizeof(text), "%u", i);
+		row->values[0] = bytes_str(text);
+		visitor(context, row);
+	}
+	row->values[0] = BYTES("");
 }
 
 /* --- Files in place --- */
@@ -140,11 +157,14 @@ static void add_named_files(const struct line_file *table, const struct job_spec
 	const uint64_t without_files = out->shared;
 	struct columns columns;
 
-	columns_read(buffer_bytes(&table->columns), &columns);
+	sweep_read_columns(table, &columns);
 	named_files_init(&files, spec, &columns, known_outputs ? *known_outputs : 0);
 	named_files_visit(&files, &columns, false, mix_file, &out->shared);
-	if (columns.count > 0)
+	if (table->lines.count > 0)
 		visit_rows(table, range, add_named_by_row, &named);
+	else if (named_files_depend_on_row(&files, &columns) &&
+		 job_array_count(range) <= SWEEP_ROWS_MAX)
+		visit_indexes(range, &columns, add_named_by_row, &named);
 	if (!named.has_any)
 		buffer_clear(&out->named);
 	out->coverage.has_files_in_place = named.has_any || out->shared != without_files;
@@ -197,19 +217,13 @@ static void list_row(void *context, const struct columns *row)
 	add_to_list(paths, BYTES(""));
 }
 
-static int ask_helper(const struct upload_origin *shared, const char *table, bool rereads,
-		      struct bytes rows, struct buffer *answer)
+static int ask_helper(const struct upload_origin *shared, bool rereads, struct bytes rows,
+		      struct buffer *answer)
 {
-	AUTO_BUFFER arguments = BUFFER_INIT(SIZE_MAX);
-	char absolute[PATH_MAX];
 	struct files_child child;
 
-	if (table[0] && realpath(table, absolute))
-		buffer_must_append(&arguments, bytes_str(absolute));
-	buffer_must_append(&arguments, END_OF_PATH);
-	buffer_must_append(&arguments, buffer_bytes(&shared->paths));
 	if (!files_child_start(&child, rereads ? DIGEST_REREAD_VERB : DIGEST_VERB,
-			       shared->directory, buffer_bytes(&arguments), FILES_CHILD_SOCKET))
+			       shared->directory, buffer_bytes(&shared->paths), FILES_CHILD_SOCKET))
 		return EXIT_ERROR;
 	files_child_send(&child, rows);
 	const bool has_answer = fd_read_all(child.fd, answer);
@@ -228,11 +242,11 @@ static int add_uploads(const struct row_uploads *uploads, const struct line_file
 	if (row_count > 0)
 		visit_rows(table, range, list_row, &paths);
 	const int code =
-		paths.is_full ? fail(EXIT_USAGE,
-				     "the upload paths of all rows exceed %u MiB; split the rows",
-				     PREPARE_ROWS_MAX >> 20)
-			      : ask_helper(&uploads->shared, table->path, rereads,
-					   buffer_bytes(&paths.list), &answer);
+		paths.is_full
+			? fail(EXIT_USAGE,
+			       "the upload paths of all rows exceed %u MiB; split the rows",
+			       PREPARE_ROWS_MAX >> 20)
+			: ask_helper(&uploads->shared, rereads, buffer_bytes(&paths.list), &answer);
 
 	buffer_fini(&paths.list);
 	if (code != EXIT_OK)
@@ -285,6 +299,7 @@ static uint64_t number_at(const struct buffer *numbers, size_t position)
 struct result_origin sweep_inputs_of_row(const struct sweep_inputs *inputs, uint32_t position)
 {
 	return (struct result_origin){.shared = inputs->shared,
+				      .secrets = inputs->secrets,
 				      .own = number_at(&inputs->own, position),
 				      .named = number_at(&inputs->named, position),
 				      .file_times = number_at(&inputs->file_times, position)};
@@ -318,7 +333,7 @@ uint64_t sweep_inputs_of_rerun(struct id job)
 	AUTO_BUFFER answer = BUFFER_INIT(SIZE_MAX);
 
 	if (job_sources_have_row_uploads(job) || !upload_origin_load(job, &origin) ||
-	    ask_helper(&origin, "", false, BYTES(""), &answer) != EXIT_OK ||
+	    ask_helper(&origin, false, BYTES(""), &answer) != EXIT_OK ||
 	    answer.len != sizeof(uint64_t))
 		return 0;
 	return mix_number(NO_SHARED_FILES, get_u64(answer.data));

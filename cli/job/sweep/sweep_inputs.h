@@ -8,6 +8,7 @@
 /* Starts zeroed. */
 struct sweep_inputs {
 	uint64_t shared, outputs;
+	uint64_t secrets; /* the caller sets it; see secrets_hash.h */
 	struct origin_coverage coverage;
 	/* 64 bits for each selected row, or one value for all. Each may be empty. */
 	struct buffer own, named, file_times;

@@ -24,8 +24,7 @@ struct planner {
 	struct sweep_plan *plan;
 	struct slot *slots;
 	uint32_t count, capacity;
-	bool *is_matched;   /* by row */
-	bool has_all_paths; /* some entry has a file for every --download path */
+	bool *is_matched; /* by row */
 	struct element_names names;
 
 	/* The ranges in plan->indexes, and the one that is still open. */
@@ -67,7 +66,6 @@ static void read_entries(struct planner *p)
 					  .row = NONE,
 					  .entry = bytes_of(start.data, start.len - rest.len),
 					  .has_succeeded = entry.has_succeeded});
-		p->has_all_paths |= results_entry_has_all_paths(&entry);
 		start = rest;
 	}
 }
@@ -175,7 +173,7 @@ static void give_up_unmatched(struct planner *p)
 		if (slot->row == NONE && p->request->has_table) {
 			set_aside(p, &entry);
 			if (slot->has_succeeded &&
-			    p->request->has_directory(p->request->context, entry.name))
+			    p->request->has_contents(p->request->context, &entry))
 				add_to_group(&p->plan->removed, &entry);
 			continue;
 		}
@@ -265,15 +263,10 @@ static enum origin_match compare_origin(const struct planner *p, const struct re
 				     p->request->coverage);
 }
 
-/* The same command and files would leave the same path without a file again. But if all rows lack one,
- * the run has failed (results_gaps_report()). */
-static bool has_result(const struct planner *p, const struct results_entry *entry,
-		       enum origin_match match)
+static bool has_result(const struct planner *p, const struct results_entry *entry)
 {
-	const bool may_lack_path = p->has_all_paths && match == ORIGIN_SAME;
-
-	return results_entry_is_complete(entry) && (!entry->lacks_path || may_lack_path) &&
-	       p->request->has_directory(p->request->context, entry->name);
+	return results_entry_is_complete(entry) &&
+	       p->request->has_contents(p->request->context, entry);
 }
 
 static bool may_keep(const struct planner *p, enum origin_match match)
@@ -288,10 +281,9 @@ static void keep_row(struct planner *p, struct results_entry *entry, const struc
 {
 	p->plan->kept_count++;
 	entry->origin.named = row->origin.named;
-	if (entry->lacks_path)
-		add_to_group(&p->plan->lacking, entry);
 	if (match == ORIGIN_SAME) {
 		entry->origin.shared = row->origin.shared;
+		entry->origin.secrets = row->origin.secrets;
 		entry->origin.own = row->origin.own;
 		return;
 	}
@@ -321,7 +313,7 @@ static enum run_reason reason_to_run(const struct planner *p, const struct resul
 		return RUN_UNFINISHED;
 	if (match == ORIGIN_OTHER_INPUT)
 		return RUN_OTHER_INPUT;
-	return has_result(p, entry, match) ? RUN_OTHER_VERSION : RUN_INCOMPLETE;
+	return has_result(p, entry) ? RUN_OTHER_VERSION : RUN_INCOMPLETE;
 }
 
 /* A row that has to wait for another job loses its outdated result all the same. */
@@ -360,7 +352,7 @@ static enum err plan_row(struct planner *p, struct results_entry *entry, struct 
 		return OK;
 	const enum origin_match match = compare_origin(p, entry, row);
 
-	if (has_result(p, entry, match) && may_keep(p, match)) {
+	if (has_result(p, entry) && may_keep(p, match)) {
 		keep_row(p, entry, row, match);
 		return results_index_add_entry(&p->plan->settled, entry);
 	}

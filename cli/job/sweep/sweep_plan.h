@@ -33,7 +33,7 @@ struct sweep_request {
 	struct origin_coverage coverage;
 	enum earlier_rows earlier_rows;
 	struct bytes entries;
-	bool (*has_directory)(void *context, const char *name);
+	bool (*has_contents)(void *context, const struct results_entry *entry);
 	void *context;
 	/* The indexes of a run with the same settings, which has just been followed to its end. Those
 	 * of its rows that have failed with the same files do not run again. May be NULL. */
@@ -69,7 +69,6 @@ struct sweep_plan {
 	uint32_t kept_count;      /* selected rows with a complete result */
 	uint32_t undecided_count; /* of those; the plan must not be used unless this is 0 */
 	struct row_group kept[ORIGIN_MATCH_COUNT];
-	struct row_group lacking; /* kept, although it left no file for a --download path */
 	struct row_group running[RUN_REASON_COUNT];
 	struct row_group removed; /* successes that no row matches */
 };
