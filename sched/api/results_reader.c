@@ -334,6 +334,8 @@ void results_page_end_source(const struct results_page *page, uint32_t source,
 	const struct id job = ended->attempt.job;
 	char element[32];
 
+	if (result_source_has_verdict(ended))
+		result_losses_add_verdict(losses);
 	if (id_equal(job, page->job) ||
 	    (source + 1 < page->count && id_equal(job, ended[1].attempt.job)))
 		return;
@@ -343,6 +345,16 @@ void results_page_end_source(const struct results_page *page, uint32_t source,
 	else /* not an element of an array */
 		snprintf(element, sizeof(element), "%.8s", id_text(job).s);
 	result_losses_end_element(losses, element);
+}
+
+bool result_source_has_verdict(const struct result_source *source)
+{
+	return source->job_end_reason == END_REASON_MISSING_OUTPUT;
+}
+
+struct bytes results_page_required(const struct results_page *page)
+{
+	return job_files_required(page->download, page->optional_count);
 }
 
 bool results_page_is_single(const struct results_page *page, uint32_t cursor)

@@ -87,9 +87,13 @@ struct bytes results_reader_merge(const struct results_reader *reader, struct by
 /* Reverse the sources of each job, so that the last step or task keeps the names of its files. */
 void results_page_put_last_step_first(struct results_page *page);
 struct result_origin results_page_origin(const struct results_page *page, uint32_t source);
-/* Call after a source was read whole. Tells `losses` if it is the last of an array's element. */
+/* Call after a source was read whole. Tells `losses` of a verdict, and of the end of an element. */
 void results_page_end_source(const struct results_page *page, uint32_t source,
 			     struct result_losses *losses);
+/* Whether the director has failed the source's job or element for its result files. */
+bool result_source_has_verdict(const struct result_source *source);
+/* The download patterns that must match. */
+struct bytes results_page_required(const struct results_page *page);
 /* Whether the job has one archive. `cursor` is that of the request. */
 bool results_page_is_single(const struct results_page *page, uint32_t cursor);
 struct bytes results_trailer(void);

@@ -15,13 +15,14 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "core/base/bytes.h"
+#include "core/base/bytes_ops.h"
 #include "core/base/grow.h"
 #include "core/base/limits.h"
 #include "core/base/must.h"
 #include "core/os/fd.h"
 #include "sched/archive/digest.h"
 #include "sched/archive/file_digest.h"
+#include "sched/archive/kept_apart.h"
 #include "sched/proto/files/path_pattern.h"
 #include "sched/proto/results/result_losses.h"
 #include "sched/report/report.h"
@@ -30,6 +31,8 @@
 #define WRITEBACK_FILE_MIN (256u << 10)
 #define UNNAMED_FILE_MIN   (256u << 10)
 #define KEPT_SUFFIX_MAX    20
+#define RECORD_SIZE_MAX    (1u << 30)
+#define REPLACED_DIRECTORY ".replaced"
 #define DIRECTORY_FLAGS    (O_PATH | O_DIRECTORY | O_CLOEXEC)
 
 /* The entry that is being written. */
@@ -84,7 +87,8 @@ bool destination_open(struct destination *d, const char *directory, uint64_t sub
 	const bool is_entered = chdir(directory) == 0 || create_and_enter(directory);
 
 	*d = (struct destination){.fd = is_entered ? open(".", DIRECTORY_FLAGS) : -1,
-				  .submitted_us = submitted_us};
+				  .submitted_us = submitted_us,
+				  .kept_apart = BUFFER_INIT(RECORD_SIZE_MAX)};
 	if (d->fd < 0)
 		return report("cannot create %s: %s", directory, strerror(errno));
 	act_as_owner(".");
@@ -310,11 +314,16 @@ static bool is_link_to_same(const struct destination *d, const struct target *t)
 	return !id_is_none(digest) && id_equal(digest, digest_path(t->temporary));
 }
 
+/* Returns false if it was marked before. */
+static bool mark_written(struct destination *d, const char *name, size_t len)
+{
+	return id_map_add(&d->written, digest_name(name, len), 0) != ERR_EXISTS;
+}
+
 /* Looks at the local file only now, because writing the temporary one can take long. */
 static bool replace(struct destination *d, const struct target *t)
 {
-	const struct id key = digest_name(t->name, strlen(t->name));
-	const bool is_first = id_map_add(&d->written, key, 0) != ERR_EXISTS;
+	const bool is_first = mark_written(d, t->name, strlen(t->name));
 	struct stat local;
 	const char *why = d->is_of_failed_job ? "is from a job that did not succeed"
 					      : "changed both here and in the job";
@@ -354,6 +363,86 @@ static bool write_file(struct destination *d, struct target *t, bool unchanged)
 	return true;
 }
 
+/* --- Files that are kept apart --- */
+
+static bool was_written(const struct destination *d, const char *name, size_t len)
+{
+	return id_map_find(&d->written, digest_name(name, len)) != ID_MAP_NONE;
+}
+
+/* Call before the entry is written. The suffix may be that of a directory above it. */
+static bool record_kept_apart(struct destination *d, const char *name)
+{
+	const struct apart_name apart = apart_name_of(name);
+
+	if (apart.len == 0 || was_written(d, name, apart.len))
+		return true;
+	if (name[apart.len] == '/')
+		(void)mark_written(d, name, apart.len);
+	if (buffer_append(&d->kept_apart, bytes_of(name, apart.len)) != OK ||
+	    buffer_append(&d->kept_apart, bytes_of("", 1)) != OK)
+		return report("cannot unpack %s: too many files are kept apart", name);
+	return true;
+}
+
+/* The cluster may no longer have that version, so it is not deleted. Counts it in `moved`. */
+static bool move_to_replaced(const struct destination *d, const char *name, uint32_t *moved)
+{
+	struct target t = {0};
+	char old_path[PATH_MAX + sizeof("../")], kept[NAME_MAX + 1];
+	struct stat st;
+	bool created;
+	uint32_t number = 0;
+
+	if (fstatat(d->fd, name, &st, AT_SYMLINK_NOFOLLOW) != 0)
+		return true;
+	if (!enter_parent(d, &t, name))
+		return false;
+	const char *why = enter(REPLACED_DIRECTORY, 0777, &created);
+
+	snprintf(old_path, sizeof(old_path), "../%s", t.base);
+	do
+		snprintf(kept, sizeof(kept), "%.*s.%" PRIu32, NAME_MAX - KEPT_SUFFIX_MAX, t.base,
+			 ++number);
+	while (!why && lstat(kept, &st) == 0);
+	if (why || rename(old_path, kept) != 0)
+		return report("cannot move the outdated %s to " REPLACED_DIRECTORY ": %s", name,
+			      why ? why : strerror(errno));
+	++*moved;
+	return true;
+}
+
+bool destination_replace_kept_apart(struct destination *d)
+{
+	AUTO_BUFFER earlier = BUFFER_INIT(RECORD_SIZE_MAX);
+	char name[PATH_MAX], first_moved[PATH_MAX] = "";
+	uint32_t moved = 0;
+	bool ok = kept_apart_read(d->fd, &earlier);
+
+	for (struct bytes rest = buffer_bytes(&earlier); ok && rest.len > 0;) {
+		if (!bytes_to_string(bytes_split(rest, '\0', &rest), name, sizeof(name)))
+			continue;
+		const struct apart_name apart = apart_name_of(name);
+
+		if (apart.len == 0 || name[apart.len] != '\0' || was_written(d, name, apart.len))
+			continue;
+		if (moved == 0)
+			memcpy(first_moved, name, apart.len + 1);
+		ok = was_written(d, name, apart.original_len) ? move_to_replaced(d, name, &moved)
+							      : record_kept_apart(d, name);
+	}
+	if (moved > 0)
+		report("moved %" PRIu32
+		       " version(s) that an earlier download kept apart, such as %s, "
+		       "to " REPLACED_DIRECTORY,
+		       moved, first_moved);
+	if (!ok || earlier.len + d->kept_apart.len == 0)
+		return ok;
+	return kept_apart_write(d->fd, buffer_bytes(&d->kept_apart));
+}
+
+/* --- The whole download --- */
+
 bool destination_sync(struct destination *d)
 {
 	return pending_syncs_flush(&d->unsynced) || failed_to_sync();
@@ -365,6 +454,8 @@ bool destination_write(struct destination *d, struct tar_reader *in, const struc
 	struct target t = {.in = in, .entry = entry};
 	bool created = false;
 
+	if (entry->is_kept_apart && !record_kept_apart(d, entry->name))
+		return false;
 	if (!enter_parent(d, &t, entry->name))
 		return false;
 	if (!pending_syncs_enter(&d->unsynced, AT_FDCWD))
@@ -377,6 +468,8 @@ bool destination_write(struct destination *d, struct tar_reader *in, const struc
 
 	if (created)
 		defer(d, &t);
+	if (!unchanged)
+		(void)mark_written(d, t.name, strlen(t.name));
 	if (!why)
 		pending_syncs_add(&d->unsynced, AT_FDCWD, ".");
 	return !why || failed(&t, why);
@@ -394,6 +487,7 @@ void destination_close(struct destination *d)
 	}
 	free(d->deferred);
 	id_map_fini(&d->written);
+	buffer_fini(&d->kept_apart);
 	pending_syncs_fini(&d->unsynced);
 	close(d->fd);
 }

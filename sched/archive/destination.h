@@ -17,7 +17,8 @@ struct destination {
 	struct bytes patterns; /* what the download may write */
 	bool is_of_failed_job; /* the entries that are being written */
 	struct pending_syncs unsynced;
-	struct id_map written; /* a set of digest_name() */
+	struct id_map written;    /* a set of digest_name() */
+	struct buffer kept_apart; /* by this download, as in the record of kept_apart.h */
 	/* New directories, whose times later entries change. */
 	struct deferred_entry {
 		char *name;
@@ -33,6 +34,9 @@ bool destination_open(struct destination *d, const char *directory, uint64_t sub
  * `unchanged` since the upload replaces nothing. Changes the current directory. */
 bool destination_write(struct destination *d, struct tar_reader *in, const struct tar_entry *entry,
 		       bool unchanged);
+/* After the last entry: move to `.replaced` what earlier downloads kept apart from the names that this
+ * one has written, and update the record of those files. */
+bool destination_replace_kept_apart(struct destination *d);
 /* Whether the CLI has given the download up, and has told the user why. It then sends SIGINT, which
  * is blocked here, before it closes the stream. */
 bool destination_is_abandoned(void);

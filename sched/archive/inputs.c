@@ -39,12 +39,11 @@ struct unpacker {
 	struct result_merger *merger; /* NULL if the current job or element has one archive */
 	struct buffer patterns;       /* of the input's path */
 	uint32_t input_count;         /* including the current one */
-	bool has_files;               /* in the current input */
 
 	/* For unpacking. */
 	int staging_fd;
 	struct result_losses *losses; /* of the current job or element */
-	bool has_unmatched_path;
+	bool lacks_files;
 
 	/* For comparing. */
 	struct uploaded_files *compared;
@@ -116,6 +115,11 @@ static ssize_t read_archive(void *context, const void **data)
 			result_losses_scan(u->losses, entries);
 		if (u->merger)
 			entries = result_merger_pass(u->merger, entries);
+		if (result_merger_error(u->merger)) {
+			report("input job %s: " MERGE_ERROR_PREFIX "%s", source_name(u).s,
+			       result_merger_error(u->merger));
+			return -1;
+		}
 	}
 	*data = entries.data;
 	return (ssize_t)entries.len;
@@ -126,10 +130,7 @@ static bool selects(void *context, const struct tar_entry *entry)
 	struct unpacker *u = context;
 	const struct bytes patterns = buffer_bytes(&u->patterns);
 
-	if (patterns.len > 0 && !result_entry_matches(patterns, entry))
-		return false;
-	u->has_files = true;
-	return true;
+	return patterns.len == 0 || result_entry_matches(patterns, entry);
 }
 
 /* The current directory is that of the job or element. */
@@ -145,19 +146,16 @@ static void report_loss(void *context, const struct result_loss *loss)
 	if (loss->kind == LOSS_KEPT_APART && loss->path[0] && u->patterns.len > 0 &&
 	    !download_patterns_match(buffer_bytes(&u->patterns), loss->path))
 		return;
-	if (loss->kind != LOSS_UNMATCHED) {
-		report("warning: input job %s: %s", source.s, loss->message);
-	} else if (u->patterns.len > 0) {
+	if (loss->kind == LOSS_UNMATCHED && loss->path[0])
 		report("input job %s left no file for %s", source.s, loss->path);
-		u->has_unmatched_path = true;
-	} else {
-		report("warning: input %s %s left no file for %s",
-		       u->entry.index == INPUT_NO_INDEX ? "job" : "element", source.s,
-		       loss->path[0] ? loss->path : "its download paths");
-	}
+	else
+		report("%sinput job %s: %s",
+		       loss_kind_is_failure(loss->kind) ? "" : "warning: ", source.s,
+		       loss->message);
+	u->lacks_files = u->lacks_files || loss_kind_is_failure(loss->kind);
 }
 
-/* The download patterns of the job that saved the current archive, if it has a footer. */
+/* The required download patterns of the job that saved the current archive, if it has a footer. */
 static struct bytes read_saved_patterns(struct unpacker *u, uint64_t archive_end)
 {
 	const uint64_t offset =
@@ -171,10 +169,11 @@ static struct bytes read_saved_patterns(struct unpacker *u, uint64_t archive_end
 	const struct bytes patterns =
 		results_footer_patterns(bytes_of(u->data, read_len > 0 ? (size_t)read_len : 0));
 
-	if (patterns.len == 0)
-		report("warning: input job %s: its list of download paths is damaged, so some "
-		       "losses may not be reported",
+	if (patterns.len == 0) {
+		report("input job %s: its list of download paths is damaged; run that job again",
 		       source_name(u).s);
+		u->lacks_files = true;
+	}
 	return patterns;
 }
 
@@ -183,10 +182,12 @@ static void begin_source(struct unpacker *u, uint64_t archive_end)
 	const struct bytes patterns = u->patterns.len > 0 ? buffer_bytes(&u->patterns)
 							  : read_saved_patterns(u, archive_end);
 
-	u->losses = result_losses_open(&(struct result_losses_config){.patterns = patterns,
-								      .names_max = FILE_NAMES_MAX,
-								      .report = report_loss,
-								      .context = u});
+	u->losses = result_losses_open(
+		&(struct result_losses_config){.patterns = patterns,
+					       .ignores_other_entries = u->patterns.len > 0,
+					       .names_max = FILE_NAMES_MAX,
+					       .report = report_loss,
+					       .context = u});
 }
 
 /* After the last archive of a job or element. */
@@ -200,7 +201,7 @@ static bool end_source(struct unpacker *u)
 		result_losses_finish(u->losses);
 	result_losses_close(u->losses);
 	u->losses = NULL;
-	return !u->has_unmatched_path;
+	return !u->lacks_files;
 }
 
 /* Nothing but this function creates the two levels of directories, so they are never links. */
@@ -288,19 +289,11 @@ static bool read_next_archive(struct unpacker *u, bool is_first)
 								      : report_damaged_bundle(u);
 }
 
-static bool check_input(const struct unpacker *u)
-{
-	return u->input_count == 0 || u->has_files ||
-	       report("input job %.8s left no files: its --download paths matched nothing",
-		      u->input.job);
-}
-
 static bool begin_input(struct unpacker *u)
 {
 	char path[PATH_MAX];
 
 	u->input_count++;
-	u->has_files = false;
 	buffer_clear(&u->patterns);
 	if (!job_inputs_next(&u->text, &u->input))
 		return report_damaged_bundle(u);
@@ -380,8 +373,6 @@ static bool read_next(struct unpacker *u)
 		return report_damaged_bundle(u);
 	if (!end_source(u))
 		return false;
-	if (is_new_input && !check_input(u))
-		return false;
 	if (is_new_input && !begin_input(u))
 		return false;
 	return read_source(u, &source);
@@ -400,7 +391,7 @@ static bool read_all(struct unpacker *u, const char *plan)
 	crypto_generichash_final(&u->list_hash, hash, sizeof(hash));
 	if (memcmp(hash, u->bundle.hash, sizeof(hash)) != 0)
 		return report_damaged_bundle(u);
-	return end_source(u) && check_input(u);
+	return end_source(u);
 }
 
 /* The upload may have a directory of that name, whose other files stay. */

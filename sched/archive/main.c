@@ -84,10 +84,11 @@ static bool unpack(int argc, char **argv)
 	if (!destination_open(&destination, argv[2], argc == 7 ? strtoull(argv[6], NULL, 10) : 0))
 		return false;
 	const bool ok = extract_results(STDIN_FILENO, &destination, bytes_str(argv[3]), unchanged);
+	const bool is_recorded = destination_replace_kept_apart(&destination);
 	const bool is_synced = destination_sync(&destination);
 
 	destination_close(&destination);
-	return ok && is_synced;
+	return ok && is_recorded && is_synced;
 }
 
 /* Where the arguments would start witan-image as a second supervisor, this one takes over its plan. */

@@ -98,16 +98,16 @@ await test('a job goes on after its failed step is skipped, and not after anothe
   await reach(id, 'done');
 });
 
-await test('a job that has not left a result file is no plain success', async () => {
+await test('a job that has not left a result file has failed, and its other files can be downloaded', async () => {
   const id = await submit('forgetful', 'touch here', '--download', 'here', '--download', 'absent.txt');
-  await ui.visit(`/jobs/${await reach(id, 'done')}`);
-  await ui.seeState('Files missing');
-  await ui.see(/Result files are missing: .*absent\.txt/);
+  await ui.visit(`/jobs/${await reach(id, 'failed')}`);
+  await ui.see(/left no file for absent\.txt/);
+  assert.deepEqual(await page.locator('.page-header .badge').allTextContents(), ['Failed']);
   await picture('missing');
-  const whole = await reach(await submit('whole', 'touch here', '--download', 'here'), 'done');
-  const checked = page.waitForEvent('requestfinished', (request) => request.url().includes(`${whole}/files?dry_run`));
-  await ui.visit(`/jobs/${whole}`);
-  await checked;
+  const [download] = await Promise.all([page.waitForEvent('download'), ui.click('Download files')]);
+  assert.equal(await download.failure(), null);
+  const whole = await submit('whole', 'touch here', '--download', 'here', '--download-optional', 'absent.txt');
+  await ui.visit(`/jobs/${await reach(whole, 'done')}`);
   await ui.see('No output.');
   assert.deepEqual(await page.locator('.page-header .badge').allTextContents(), ['Succeeded']);
 });

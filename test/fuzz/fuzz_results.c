@@ -18,8 +18,12 @@ static void add_to_total(void *total, const struct result_loss *loss)
 static uint64_t scan(struct bytes archive, uint64_t changed_size, size_t step)
 {
 	uint64_t total = 0;
-	struct result_losses *losses = result_losses_open(&(struct result_losses_config){
-		BYTES("out\n**/*.txt\n*\n"), 64, 20000, add_to_total, &total});
+	struct result_losses *losses = result_losses_open(
+		&(struct result_losses_config){.patterns = BYTES("out\n**/*.txt\n*\n"),
+					       .names_max = 64,
+					       .match_cost_max = 20000,
+					       .report = add_to_total,
+					       .context = &total});
 
 	for (int element = 0; element < 2; element++) {
 		result_losses_begin_archive(losses, changed_size);
@@ -53,6 +57,8 @@ static uint32_t merge(struct bytes archive, uint64_t changed_size, size_t step)
 		if (copy.len > 0)
 			copy.data[copy.len / 2] ^= 1;
 	}
+	if (result_merger_error(merger)) /* the last piece is withheld, whatever its size */
+		crc = 0;
 	result_merger_finish(merger);
 	result_merger_close(merger);
 	return crc;

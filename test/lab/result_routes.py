@@ -26,7 +26,7 @@ class Fetched:
 
 def files_in(directory):
     return {str(path.relative_to(directory)): path.read_bytes() for path in directory.rglob("*")
-            if path.is_file() and not path.is_symlink()}
+            if path.is_file() and not path.is_symlink() and path.name != ".witan-kept-apart"}
 
 
 class Routes:

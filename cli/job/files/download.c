@@ -31,7 +31,8 @@
 /* For a request that is not part of the window, such as that for checksums. */
 #define SINGLE_SLOT WINDOW
 /* Of a file that is compared with another of its name. */
-#define HELD_SIZE_MAX (64u << 20)
+#define HELD_SIZE_MAX  (64u << 20)
+#define RESULTS_ADVICE "; `--results DIRECTORY` gives each element its own directory"
 
 struct downloader {
 	struct client *c;
@@ -62,8 +63,8 @@ struct downloader {
 	struct result_origin origin;  /* of the current archive */
 	bool is_failed;               /* its job or element has not succeeded */
 	bool is_marked_failed;        /* what the unpacker has been told */
-	bool has_unmatched_pattern;
-	bool may_lack_versions;                      /* of files that several archives have */
+	bool lacks_files;             /* a loss has been found that fails the download */
+	bool may_lack_versions;       /* of files that several archives have */
 	struct results_release_request confirmation; /* its receipt is 0 if none is possible */
 	bool was_not_found;                          /* why the last read has failed */
 	struct buffer arguments;
@@ -235,6 +236,12 @@ static int deliver(struct downloader *d, const struct results_reader *reader, st
 	if (!mark_outcome(d) ||
 	    !write_stream(d, results_reader_merge(reader, entries, d->origin, d->merger)))
 		return client_fail(d->c, EXIT_ERROR, "");
+	if (result_merger_error(d->merger)) {
+		transfer_meter_end(&d->meter, NULL);
+		fail(EXIT_OK, MERGE_ERROR_PREFIX "%s%s", result_merger_error(d->merger),
+		     d->is_array ? RESULTS_ADVICE : "");
+		return client_fail(d->c, EXIT_ERROR, "");
+	}
 	results_reader_scan(reader, entries, d->losses);
 	d->retry = retry_forever(RETRY_PROGRESS);
 	d->meter.total = d->is_single ? reader->end : 0;
@@ -419,16 +426,14 @@ static void report_loss(void *context, const struct result_loss *loss)
 
 	if (loss->kind == LOSS_LINK && exists_locally(d, loss->path))
 		return;
+	d->lacks_files = d->lacks_files || loss_kind_is_failure(loss->kind);
 	if (loss->kind == LOSS_UNMATCHED && d->element && !d->element->has_succeeded)
 		return;
 	snprintf(message, sizeof(message), "%s%s%s",
-		 loss->kind == LOSS_UNMATCHED ? "" : "warning: ", loss->message,
-		 loss->kind == LOSS_KEPT_APART && d->is_array && !d->element
-			 ? "; `--results DIRECTORY` gives each element its own directory"
-			 : "");
+		 loss_kind_is_failure(loss->kind) ? "" : "warning: ", loss->message,
+		 loss->kind == LOSS_KEPT_APART && d->is_array && !d->element ? RESULTS_ADVICE : "");
 	text_sanitize(message, false);
 	report_message(d, message);
-	d->has_unmatched_pattern = d->has_unmatched_pattern || loss->kind == LOSS_UNMATCHED;
 	if (loss->kind == LOSS_UNCHECKED)
 		d->may_lack_versions = true;
 }
@@ -477,7 +482,7 @@ static int read_page(struct downloader *d, const struct results_request *request
 	d->is_single = results_page_is_single(page, request->cursor);
 	if (!d->losses)
 		d->losses = result_losses_open(
-			&(struct result_losses_config){.patterns = page->download,
+			&(struct result_losses_config){.patterns = results_page_required(page),
 						       .names_max = FILE_NAMES_MAX,
 						       .report = report_loss,
 						       .context = d});
@@ -495,6 +500,7 @@ static int read_page(struct downloader *d, const struct results_request *request
 	return EXIT_OK;
 }
 
+/* UPGRADE_FROM(0.6.0): delete this; its director does not set job_has_failed. */
 static bool has_failed_source(const struct results_page *page, struct id job)
 {
 	for (uint32_t i = 0; i < page->count; i++)
@@ -511,7 +517,8 @@ static int copy_page(struct downloader *d, const struct results_page *page)
 		results_reader_init(&reader, &page->sources[i], d->has_archives);
 		accept_compression(&reader, d->c);
 		d->origin = results_page_origin(page, i);
-		d->is_failed = has_failed_source(page, reader.source.attempt.job);
+		d->is_failed = reader.source.job_has_failed ||
+			       has_failed_source(page, reader.source.attempt.job);
 		const int code = copy_archive(d, &reader);
 
 		if (results_reader_is_done(&reader))
@@ -573,7 +580,7 @@ static int copy_all(struct downloader *d, const char *job)
 	if (d->missing == 0 && !d->has_archives)
 		return fail(EXIT_ERROR, "there are no files to download: the job did not run, or "
 					"ended while it waited to run again");
-	return d->missing == 0 && is_unpacked && !d->has_unmatched_pattern ? EXIT_OK : EXIT_ERROR;
+	return d->missing == 0 && is_unpacked && !d->lacks_files ? EXIT_OK : EXIT_ERROR;
 }
 
 void download_warn_unconfirmed(const char *job, const char *advice)
@@ -709,7 +716,7 @@ int download_element(struct download_series *series, struct element_download *el
 	const int code = download(&d, id_text(element->job).s);
 
 	element->outcome = outcome_of(&d, code);
-	element->lacks_path = d.has_unmatched_pattern;
+	element->lacks_path = d.lacks_files;
 	element->may_lack_versions = d.may_lack_versions;
 	element->receipt = d.confirmation.receipt;
 	if (client_is_interrupted(d.c))

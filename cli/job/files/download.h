@@ -33,12 +33,12 @@ enum download_outcome {
 struct element_download {
 	struct id job;
 	const char *directory;
-	bool has_succeeded; /* otherwise it need not have left a file for every path */
+	bool has_succeeded; /* otherwise its failure explains a path without a file */
 	struct buffer page; /* responses that have been prefetched, or empty */
 	struct buffer first_block;
 
 	enum download_outcome outcome;
-	bool lacks_path; /* it succeeded, and left no file for a path */
+	bool lacks_path; /* it left no file for a required path */
 	bool may_lack_versions;
 	uint64_t receipt;
 };

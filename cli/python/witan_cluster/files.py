@@ -25,6 +25,10 @@ PART_SIZE = 1 << 20
 UPLOAD_TIMEOUT_S = 120.0  # the last part waits until two schedulers have synced the content
 REPORT_OWNER = "witan"  # of the entry with the warnings; the entries of jobs have none
 KEPT_APART_MARK = "SCHILY.xattr.user.witan.kept_apart"
+KEPT_APART_RECORD = ".witan-kept-apart"  # as in sched/archive/kept_apart.h
+# The last suffix in a name, and what precedes it.
+KEPT_APART_SUFFIX = re.compile(r"((?:.*/)?[^/]+?)(?:\.element-\d+(?:\.step-\d+)?|\.step-\d+)(?:~\d+)?(?=/|\Z)", re.S)
+REPLACED_DIRECTORY = ".replaced"
 
 
 class HasIgnoreFile(Exception):
@@ -318,6 +322,47 @@ def unpack(archive: tarfile.TarFile, directory: Path, overwrite: bool) -> list[P
     if entries:
         sync_directories(directory, entries)
     return [directory / name for name, entry in entries.items() if not entry.isdir()]
+
+
+def move_to_replaced(directory: Path, name: PurePosixPath) -> bool:
+    """Returns False if there is no such file. The cluster may no longer have that version, so it is not deleted."""
+    path = directory / name
+    if name.is_absolute() or ".." in name.parts or not os.path.lexists(path):
+        return False
+    replaced = name.with_name(REPLACED_DIRECTORY)
+    if any((directory / parent).is_symlink() for parent in [replaced, *list(name.parents)[:-1]]):
+        raise WitanError(f"cannot move the outdated {path} through a symbolic link")
+    (directory / replaced).mkdir(exist_ok=True)
+    candidates = (directory / replaced / f"{name.name}.{number}" for number in itertools.count(1))
+    os.rename(path, next(free for free in candidates if not os.path.lexists(free)))
+    return True
+
+
+def replace_kept_apart(archive: tarfile.TarFile, directory: Path) -> list[str]:
+    """Set aside what earlier downloads kept apart from the archive's files, and return those names.
+
+    Only the directory's record says which files those are, because a name alone could also be the user's.
+    """
+    entries = list_entries(archive)
+    own = {match[0] for name, entry in entries.items()
+           if KEPT_APART_MARK in entry.pax_headers and (match := KEPT_APART_SUFFIX.match(str(name)))}
+    record = directory / KEPT_APART_RECORD
+    earlier = os.fsdecode(record.read_bytes()).split("\0") if record.is_file() else []
+    moved = []
+    for name in earlier:
+        match = KEPT_APART_SUFFIX.fullmatch(name)
+        if not match or name in own or PurePosixPath(name) in entries:
+            continue
+        if PurePosixPath(match[1]) not in entries:
+            own.add(name)
+        elif move_to_replaced(directory, PurePosixPath(name)):
+            moved.append(name)
+    if own or earlier:
+        record.unlink(missing_ok=True)
+    if own:
+        with record.open("xb") as out:
+            out.writelines(os.fsencode(name) + b"\0" for name in sorted(own))
+    return moved
 
 
 def sync_directories(directory: Path, names: Iterable[PurePosixPath]) -> None:

@@ -20,8 +20,12 @@ from .transport import Transport, with_query
 POLL_S = 10.0
 # The kinds of loss that concern only what the job did not save. After any other, the copy may be incomplete.
 HARMLESS_LOSSES = ("unmatched", "incomplete", "not_run", "released", "dangling_link", "overwritten", "kept_apart")
+# After these, a download lacks something that was asked for.
+# UPGRADE_FROM(0.6.0): delete "incomplete" from both lists; its nodes send it for an element's "unmatched".
+FAILING_LOSSES = ("lost", "missing", "unmatched", "incomplete", "not_run", "released")
 EARLIER_MARK = "SCHILY.xattr.user.witan.earlier"
 EARLIER_NAMED_MAX = 5
+FAILURES_NAMED_MAX = 5
 
 
 def describe_failure(status: dict[str, Any]) -> str:
@@ -30,10 +34,16 @@ def describe_failure(status: dict[str, Any]) -> str:
     return f"job {status['id']} did not succeed: {cause}"
 
 
-def raise_if_lost(losses: list[dict[str, str]]) -> None:
-    for loss in losses:
-        if loss["kind"] == "lost":
-            raise ApiError(loss["message"], 404, "not_found")
+def printable(loss: dict[str, str]) -> str:
+    return "".join(character if character.isprintable() else "?" for character in loss["message"])
+
+
+def raise_for(losses: list[dict[str, str]], kinds: tuple[str, ...]) -> None:
+    messages = [printable(loss) for loss in losses if loss["kind"] in kinds]
+    if len(messages) > FAILURES_NAMED_MAX:
+        messages[FAILURES_NAMED_MAX:] = ["and more"]
+    if messages:
+        raise ApiError("; ".join(messages), 404, "not_found")
 
 
 def raise_if_replaced(losses: list[dict[str, str]], name: str | None = None) -> None:
@@ -119,8 +129,7 @@ class Job:
                 raise WitanError(f"the results of job {self.id} are damaged: {error}") from None
 
     def _warn(self, loss: dict[str, str], stacklevel: int = 3) -> None:
-        printable = "".join(character if character.isprintable() else "?" for character in loss["message"])
-        warnings.warn(f"job {self.id}: {printable}", stacklevel=stacklevel)
+        warnings.warn(f"job {self.id}: {printable(loss)}", stacklevel=stacklevel)
 
     def _log_earlier(self, entries: Iterable[tarfile.TarInfo]) -> None:
         """A log message, because nothing is missing, and a program may turn warnings into errors."""
@@ -147,8 +156,9 @@ class Job:
                           stacklevel=3)
 
     def fetch(self, to: files.PathName = ".", *, overwrite: bool = False) -> list[Path]:
-        """Copy the results of an ended job into a directory, and return their paths. Warns of what they lack.
+        """Copy the results of an ended job into a directory, and return their paths.
 
+        If a file is missing, this copies the others, and then raises ApiError.
         After a complete copy, the cluster need not keep them. If the job has not succeeded, a file that `overwrite`
         replaces is kept as NAME.local-1.
         """
@@ -159,16 +169,21 @@ class Job:
                 for path, kept in files.keep_local_versions(archive, Path(to)):
                     self._warn({"message": f"it did not succeed, so the local version of {path} is now {kept}"})
             paths = files.unpack(archive, Path(to), overwrite)
+            if moved := files.replace_kept_apart(archive, Path(to)):
+                self._warn({"message": f"moved {len(moved)} version(s) that an earlier download kept apart, such as "
+                                       f"{moved[0]}, to {files.REPLACED_DIRECTORY}"})
             self._log_earlier(files.list_entries(archive).values())
         for loss in losses:
-            if loss["kind"] != "dangling_link" or not os.path.exists(Path(to, loss["path"])):
+            is_resolved = loss["kind"] == "dangling_link" and os.path.exists(Path(to, loss["path"]))
+            if loss["kind"] not in FAILING_LOSSES and not is_resolved:
                 self._warn(loss)
-        raise_if_lost(losses)
-        self._confirm(receipt, losses)
+        if not any(loss["kind"] == "lost" for loss in losses):
+            self._confirm(receipt, losses)
+        raise_for(losses, FAILING_LOSSES)
         return paths
 
     def _find_file(self, archive: tarfile.TarFile, losses: list[dict[str, str]], name: str) -> tarfile.TarInfo:
-        raise_if_lost(losses)  # that element may have had the last version
+        raise_for(losses, ("lost",))  # that element may have had the last version
         for loss in losses:
             if not loss["path"] or (loss["kind"] != "unmatched" and Path(loss["path"]) == Path(name)):
                 self._warn(loss, stacklevel=4)
@@ -185,6 +200,7 @@ class Job:
         """
         with self._results() as (archive, losses, _):
             raise_if_replaced(losses, name)
+            raise_for(losses, ("missing",))  # what is left may be from an earlier step or attempt
             entry = self._find_file(archive, losses, name)
             if files.differs_between_elements(archive, entry):
                 raise WitanError(f"the elements of job {self.id} wrote different versions of {name!r}; fetch() gets "

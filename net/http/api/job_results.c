@@ -9,9 +9,10 @@
 #include "sched/api/results_reader.h"
 
 /* The last entry, if there are losses. The entries of jobs have no owner. */
-#define REPORT_NAME    "witan-warnings.json"
-#define REPORT_OWNER   "witan"
-#define RECEIPT_HEADER "Witan-Receipt"
+#define REPORT_NAME     "witan-warnings.json"
+#define REPORT_OWNER    "witan"
+#define RECEIPT_HEADER  "Witan-Receipt"
+#define WARNINGS_ADVICE "; add warnings=true to get the files that exist"
 /* Names that a download compares. Few downloads at a time get the large limit, at about 30 MiB. */
 #define NAMES_LARGE         200000u
 #define NAMES_SMALL         4000u
@@ -36,12 +37,14 @@ struct results_call {
 	unsigned first_lost_status;
 	bool must_not_confirm; /* the client may lack something that was saved */
 	bool is_dry_run;
-	uint64_t receipt;             /* of the first page */
-	struct result_losses *losses; /* NULL unless the client wants the warnings */
+	uint64_t receipt; /* of the first page */
+	struct result_losses *losses;
+	struct results_text failure;  /* the first loss that fails a download without warnings */
 	struct result_merger *merger; /* NULL if there is one archive */
 	uint32_t names_max;
-	json_t *warnings;
+	json_t *warnings; /* NULL unless the client wants them */
 	uint32_t warnings_max;
+	bool has_reported[LOSS_KIND_COUNT];
 	uint64_t omitted_count; /* of warnings */
 };
 
@@ -68,18 +71,24 @@ static void add_warning(void *context, const struct result_loss *loss)
 {
 	struct results_call *r = context;
 
+	if (!r->warnings) {
+		if (loss_kind_is_failure(loss->kind) && !r->failure.s[0])
+			snprintf(r->failure.s, sizeof(r->failure.s), "%s", loss->message);
+		return;
+	}
 	/* Clients take any warning to mean that something is missing. The entries have a mark. */
 	if (loss->kind == LOSS_EARLIER)
 		return;
 	/* These few take no room, because an omitted warning keeps a client from confirming. */
-	if (loss->kind == LOSS_OVERWRITTEN || loss->kind == LOSS_KEPT_APART)
+	if (loss->kind == LOSS_OVERWRITTEN || loss->kind == LOSS_KEPT_APART ||
+	    loss->kind == LOSS_UNMATCHED)
 		r->warnings_max++;
-	/* Clients fail for a lost archive, so the first is never left out. */
-	if (json_array_size(r->warnings) < r->warnings_max ||
-	    (loss->kind == LOSS_LOST && !r->first_lost.s[0]))
+	/* Clients fail for some kinds, so the first of each is never left out. */
+	if (json_array_size(r->warnings) < r->warnings_max || !r->has_reported[loss->kind])
 		append_warning(r, loss);
 	else
 		r->omitted_count++;
+	r->has_reported[loss->kind] = true;
 }
 
 static void choose_names_max(struct results_call *r)
@@ -95,8 +104,7 @@ static void on_merge_loss(void *context, const struct result_loss *loss)
 	struct results_call *r = context;
 
 	r->must_not_confirm = r->must_not_confirm || loss->kind == LOSS_UNCHECKED;
-	if (r->losses)
-		add_warning(r, loss);
+	add_warning(r, loss);
 }
 
 static void begin_merging(struct results_call *r)
@@ -118,17 +126,19 @@ static bool has_python_outcomes(const struct results_page *page)
 	return false;
 }
 
-static void begin_warnings(struct results_call *r)
+static void begin_losses(struct results_call *r, bool wants_warnings)
 {
-	choose_names_max(r);
-	r->warnings = json_array();
-	r->warnings_max = r->names_max / NAMES_PER_WARNING;
-	r->losses =
-		result_losses_open(&(struct result_losses_config){.patterns = r->page.download,
-								  .names_max = r->names_max,
-								  .match_cost_max = MATCH_COST_MAX,
-								  .report = add_warning,
-								  .context = r});
+	if (wants_warnings) {
+		choose_names_max(r);
+		r->warnings = json_array();
+		r->warnings_max = r->names_max / NAMES_PER_WARNING;
+	}
+	r->losses = result_losses_open(
+		&(struct result_losses_config){.patterns = results_page_required(&r->page),
+					       .names_max = r->names_max,
+					       .match_cost_max = MATCH_COST_MAX,
+					       .report = add_warning,
+					       .context = r});
 }
 
 static void write_report(struct exchange *x, struct results_call *r)
@@ -136,9 +146,6 @@ static void write_report(struct exchange *x, struct results_call *r)
 	uint8_t header[TAR_BLOCK_SIZE];
 	char message[64];
 
-	if (r->merger)
-		result_merger_finish(r->merger);
-	result_losses_finish(r->losses);
 	if (json_array_size(r->warnings) == 0)
 		return;
 	snprintf(message, sizeof(message), "%" PRIu64 " more warnings are left out",
@@ -186,18 +193,10 @@ static void begin_source(struct api_call *call, uint32_t source)
 	r->reader.is_dry_run = r->is_dry_run;
 }
 
-/* Confirmed or deleted elements may be left out for the owner, who has given them up, and for a
- * client that can be told. */
-static bool may_omit_released(const struct results_call *r)
-{
-	return r->losses || r->receipt != 0;
-}
-
 static void record_loss(struct results_call *r, enum loss_kind kind,
 			const struct results_text *text, unsigned status)
 {
-	if (r->losses)
-		add_warning(r, &(struct result_loss){kind, "", text->s});
+	add_warning(r, &(struct result_loss){kind, "", text->s});
 	if (kind == LOSS_LOST && !r->first_lost.s[0]) {
 		r->first_lost = *text;
 		r->first_lost_status = status;
@@ -206,8 +205,7 @@ static void record_loss(struct results_call *r, enum loss_kind kind,
 
 /* Skip an archive that cannot be read, or end the download.
  *
- * One that is damaged, or that a successful attempt saved, is skipped only if the client can be told.
- * That of another attempt never withholds the others, but the confirmation unless it saved nothing.
+ * It is skipped only if the client can be told, and then withholds the confirmation unless it saved nothing.
  * `is_out_of_reach` means that its worker was removed or lost, and may yet return with the archive. */
 static void fail_source(struct api_call *call, struct bytes why, bool is_out_of_reach)
 {
@@ -216,12 +214,16 @@ static void fail_source(struct api_call *call, struct bytes why, bool is_out_of_
 	const struct results_text text = results_reader_failure(&r->reader, why);
 	const bool is_damaged = r->reader.damaged_count > 0;
 	const bool was_saved = is_damaged || source->succeeded;
-	const bool is_released = source->was_confirmed && may_omit_released(r);
+	const bool is_released = source->was_confirmed && r->warnings;
 	const unsigned status = is_damaged ? 409 : 404;
-	const bool can_warn = r->losses && !results_page_is_single(&r->page, r->request.cursor);
+	const bool is_single = results_page_is_single(&r->page, r->request.cursor);
 
-	if (r->reader.offset > 0 || (was_saved && !is_released && !can_warn)) {
+	if (r->reader.offset > 0 || (was_saved && is_single && !is_released)) {
 		api_fail(call, status, NULL, "%s", text.s);
+		return;
+	}
+	if (!r->warnings && !is_single) {
+		api_fail(call, status, NULL, "%s" WARNINGS_ADVICE, text.s);
 		return;
 	}
 	if (!is_released) {
@@ -237,7 +239,7 @@ static void fail_source(struct api_call *call, struct bytes why, bool is_out_of_
 		else if (json_array_size(r->warnings) > position)
 			json_object_set_new(json_array_get(r->warnings, position), "never_saved",
 					    json_true());
-	} else if (r->losses) {
+	} else {
 		result_losses_add_released(r->losses, 1);
 	}
 	begin_source(call, r->source + 1);
@@ -288,6 +290,17 @@ static bool on_read_failure(struct api_call *call, const struct rpc_response *re
 	return true;
 }
 
+static void fail_to_merge(struct api_call *call)
+{
+	const struct results_call *r = call->state;
+	const bool is_busy = r->names_max == NAMES_SMALL;
+
+	api_fail(call, is_busy ? 503 : 409, NULL, MERGE_ERROR_PREFIX "%s; %s",
+		 result_merger_error(r->merger),
+		 is_busy ? "try again when fewer downloads are running"
+			 : "request each element as ID.INDEX, or use `witan job fetch`");
+}
+
 static void on_chunk(struct api_call *call, struct bytes body)
 {
 	struct results_call *r = call->state;
@@ -301,15 +314,31 @@ static void on_chunk(struct api_call *call, struct bytes body)
 	const bool has_entries = r->reader.offset > offset;
 
 	r->has_archives = r->has_archives || has_entries;
-	if (has_entries && r->losses)
+	if (has_entries)
 		results_reader_scan(&r->reader, entries, r->losses);
 	if (has_entries)
 		entries = results_reader_merge(&r->reader, entries,
 					       results_page_origin(&r->page, r->source), r->merger);
-	if (entries.len == 0 || r->is_dry_run)
+	if (result_merger_error(r->merger))
+		fail_to_merge(call);
+	else if (entries.len == 0 || r->is_dry_run)
 		continue_stream(call->x);
 	else if (begin_stream(call))
 		exchange_stream_write(call->x, entries, continue_stream);
+}
+
+/* NULL, or what the page alone shows to be missing. The response can then still have its status. */
+static const char *find_known_loss(const struct results_page *page)
+{
+	if (page->released > 0)
+		return "some elements were fetched earlier, or deleted";
+	if (page->not_run > 0)
+		return "some elements did not run";
+	for (uint32_t i = 0; i < page->count; i++)
+		if (result_source_has_verdict(&page->sources[i]))
+			return "the job or an element has failed for a missing output, which its "
+			       "reason names";
+	return NULL;
 }
 
 static void begin_page(struct api_call *call)
@@ -318,22 +347,20 @@ static void begin_page(struct api_call *call)
 
 	if (r->request.cursor == 0)
 		r->receipt = r->page.receipt;
-	if (!r->losses && value_bool(call->input, "warnings"))
-		begin_warnings(r);
+	if (!r->losses)
+		begin_losses(r, value_bool(call->input, "warnings"));
 	if (!r->merger && !results_page_is_single(&r->page, r->request.cursor))
 		begin_merging(r);
 	if (!has_python_outcomes(&r->page))
 		results_page_put_last_step_first(&r->page);
-	if (r->page.released > 0 && !may_omit_released(r)) {
-		api_fail(call, 409, NULL,
-			 "some elements were fetched earlier, or deleted; add warnings=true to get "
-			 "the others");
+	const char *loss = r->warnings ? NULL : find_known_loss(&r->page);
+
+	if (loss) {
+		api_fail(call, 409, NULL, "%s" WARNINGS_ADVICE, loss);
 		return;
 	}
-	if (r->losses) {
-		result_losses_add_not_run(r->losses, r->page.not_run);
-		result_losses_add_released(r->losses, r->page.released);
-	}
+	result_losses_add_not_run(r->losses, r->page.not_run);
+	result_losses_add_released(r->losses, r->page.released);
 	begin_source(call, 0);
 	continue_stream(call->x);
 }
@@ -404,9 +431,16 @@ static void end_stream(struct api_call *call)
 {
 	struct results_call *r = call->state;
 
+	if (r->merger)
+		result_merger_finish(r->merger);
+	result_losses_finish(r->losses);
+	if (r->failure.s[0]) {
+		api_fail(call, 409, NULL, "%s" WARNINGS_ADVICE, r->failure.s);
+		return;
+	}
 	if (!begin_stream(call))
 		return;
-	if (r->losses)
+	if (r->warnings)
 		write_report(call->x, r);
 	if (confirms_download(call)) {
 		exchange_stream_write(call->x, results_trailer(), confirm_download);
@@ -422,8 +456,7 @@ static void continue_stream(struct exchange *x)
 	struct results_call *r = call->state;
 
 	if (r->source < r->page.count && results_reader_is_done(&r->reader)) {
-		if (r->losses)
-			results_page_end_source(&r->page, r->source, r->losses);
+		results_page_end_source(&r->page, r->source, r->losses);
 		begin_source(call, r->source + 1);
 	}
 	if (r->source < r->page.count) {
@@ -457,7 +490,7 @@ static void get_files(struct api_call *call)
 static API_SCHEMA(
 	query_schema, NULL, NULL,
 	FIELD("warnings", BOOL,
-	      "If the results lack something, end the archive with " REPORT_NAME
+	      "If the results lack something, do not fail, but end the archive with " REPORT_NAME
 	      ", whose owner is `" REPORT_OWNER
 	      "`: a list of {kind, path, message}. One of kind `missing` has never_saved if there "
 	      "is nothing of it to confirm"),
@@ -473,8 +506,8 @@ const struct api_operation api_job_files = {
 	.summary = "Download the result files of an ended job or array",
 	.description = "One tar archive. If elements, steps or tasks wrote different files of one "
 		       "name, all but one get a suffix such as `.element-2` or `.step-1`. "
-		       "Its names come from the job, and may be unsafe. If a worker "
-		       "fails, or the stored files are damaged, the transfer breaks off.",
+		       "Its names come from the job, and may be unsafe. If a file is missing or "
+		       "damaged, or a worker fails, the request fails, or the transfer breaks off.",
 	.handler = get_files,
 	.rpc = RPC_JOB_RESULTS,
 	.query = &query_schema,

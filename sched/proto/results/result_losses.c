@@ -20,11 +20,12 @@
 #define OVERWRITTEN_NAMED_MAX 5u
 /* Likewise, each attempt may continue a series of files on purpose. */
 #define EARLIER_NAMED_MAX 5u
+/* Every element may lack the same file. */
+#define UNMATCHED_NAMED_MAX 10u
 
 struct pattern {
 	char *text;
-	bool matched;
-	bool matched_in_element;
+	bool matched;        /* in the current job or element */
 	bool matched_upload; /* later elements leave out the files that they did not change */
 };
 
@@ -36,6 +37,9 @@ struct result_losses {
 	uint64_t released_count;
 	uint64_t overwritten_count;
 	uint64_t earlier_count;
+	uint64_t unmatched_count;
+	bool has_elements;
+	bool has_verdict;      /* see result_losses_add_verdict() */
 	bool is_unchecked;     /* that has been reported */
 	uint64_t wildcard_len; /* of all patterns that have one */
 	struct pattern *patterns;
@@ -44,15 +48,20 @@ struct result_losses {
 	struct buffer links;   /* for each: the key of its target, and its NUL-terminated name */
 };
 
+bool loss_kind_is_failure(enum loss_kind kind)
+{
+	return kind == LOSS_MISSING || kind == LOSS_LOST || kind == LOSS_UNMATCHED ||
+	       kind == LOSS_NOT_RUN || kind == LOSS_RELEASED;
+}
+
 const char *loss_kind_name(enum loss_kind kind)
 {
 	static const char *const names[LOSS_KIND_COUNT] = {
-		[LOSS_MISSING] = "missing",     [LOSS_LOST] = "lost",
-		[LOSS_UNMATCHED] = "unmatched", [LOSS_INCOMPLETE] = "incomplete",
-		[LOSS_NOT_RUN] = "not_run",     [LOSS_KEPT_APART] = "kept_apart",
-		[LOSS_LINK] = "dangling_link",  [LOSS_UNCHECKED] = "unchecked",
-		[LOSS_RELEASED] = "released",   [LOSS_OVERWRITTEN] = "overwritten",
-		[LOSS_EARLIER] = "earlier",
+		[LOSS_MISSING] = "missing",         [LOSS_LOST] = "lost",
+		[LOSS_UNMATCHED] = "unmatched",     [LOSS_NOT_RUN] = "not_run",
+		[LOSS_KEPT_APART] = "kept_apart",   [LOSS_LINK] = "dangling_link",
+		[LOSS_UNCHECKED] = "unchecked",     [LOSS_RELEASED] = "released",
+		[LOSS_OVERWRITTEN] = "overwritten", [LOSS_EARLIER] = "earlier",
 	};
 
 	return names[kind];
@@ -86,8 +95,8 @@ static void add_pattern(struct result_losses *l, struct bytes line)
 		l->wildcard_len += line.len;
 	GROW(l->patterns, l->pattern_capacity, l->pattern_count + 1, 4);
 	/* The job's directory exists even if it is empty. */
-	l->patterns[l->pattern_count++] = (struct pattern){
-		.text = text, .matched = !strcmp(text, "."), .matched_upload = !strcmp(text, ".")};
+	l->patterns[l->pattern_count++] =
+		(struct pattern){.text = text, .matched_upload = !strcmp(text, ".")};
 }
 
 struct result_losses *result_losses_open(const struct result_losses_config *config)
@@ -97,10 +106,9 @@ struct result_losses *result_losses_open(const struct result_losses_config *conf
 	l->config = *config;
 	for (struct bytes rest = config->patterns; rest.len > 0;)
 		add_pattern(l, bytes_split(rest, '\n', &rest));
-	if (l->pattern_count == 0)
-		add_pattern(l, BYTES(""));
 	tar_scanner_init(&l->scanner, false);
-	id_map_init(&l->by_name, config->names_max);
+	if (config->names_max > 0)
+		id_map_init(&l->by_name, config->names_max);
 	buffer_init(&l->links, (size_t)config->names_max * LINK_BYTES_PER_NAME);
 	return l;
 }
@@ -137,10 +145,9 @@ static bool match_patterns(struct result_losses *l, const char *name, bool is_fr
 	for (uint32_t i = 0; i < l->pattern_count; i++) {
 		struct pattern *pattern = &l->patterns[i];
 
-		if (!is_too_slow && pattern->text[0] != '\0' &&
-		    !download_pattern_matches(pattern->text, name))
+		if (!is_too_slow && !download_pattern_matches(pattern->text, name))
 			continue;
-		any = pattern->matched = pattern->matched_in_element = true;
+		any = pattern->matched = true;
 		pattern->matched_upload = pattern->matched_upload || is_from_upload;
 	}
 	return any;
@@ -254,13 +261,16 @@ static void add_earlier(struct result_losses *l, const char *name)
 static void take_entry(struct result_losses *l, const struct tar_entry *entry)
 {
 	const bool is_unchanged = entry->position >= l->changed_size;
+	const bool is_matched = match_patterns(l, entry->name, is_unchanged || entry->was_uploaded);
 
-	if (!match_patterns(l, entry->name, is_unchanged || entry->was_uploaded))
+	if (!is_matched && l->config.ignores_other_entries)
 		return;
 	if (entry->overwrote)
 		add_overwritten(l, entry->name);
 	if (entry->is_earlier)
 		add_earlier(l, entry->name);
+	if (l->config.names_max == 0)
+		return;
 	add_parents(l, entry->name);
 	(void)add_key(l, result_name_key(entry->name, strlen(entry->name)));
 	if (entry->kind == TAR_LINK)
@@ -271,25 +281,56 @@ void result_losses_scan(struct result_losses *l, struct bytes data)
 {
 	for (const struct tar_entry *entry; (entry = tar_scanner_next(&l->scanner, &data));)
 		take_entry(l, entry);
-	if (l->scanner.phase == TAR_INVALID)
-		report_unchecked(l, "an archive is not in the format that witan writes");
+	if (l->scanner.phase != TAR_INVALID)
+		return;
+	report_unchecked(l, "an archive is not in the format that witan writes");
+	for (uint32_t i = 0; i < l->pattern_count; i++)
+		l->patterns[i].matched = true;
 }
 
-static const char *pattern_label(const struct pattern *pattern)
+/* An empty `path` stands for files that exist, but are unfinished. */
+static void add_unmatched(struct result_losses *l, const char *element, const char *path)
 {
-	return pattern->text[0] != '\0' ? pattern->text : "its download paths";
+	l->unmatched_count++;
+	if (l->unmatched_count > UNMATCHED_NAMED_MAX)
+		return;
+	if (!path[0])
+		report(l, LOSS_UNMATCHED, "",
+		       "the result files of %s%s are incomplete; `witan job show` says why",
+		       element ? "element " : "the job", element ? element : "");
+	else if (element)
+		report(l, LOSS_UNMATCHED, path, "element %s left no file for %s", element, path);
+	else
+		report(l, LOSS_UNMATCHED, path, "cannot download %s: the job left no such file",
+		       path);
+}
+
+/* `element` is NULL for a job that is no array. */
+static void check_patterns(struct result_losses *l, const char *element)
+{
+	const uint64_t count_before = l->unmatched_count;
+
+	for (uint32_t i = 0; i < l->pattern_count; i++) {
+		struct pattern *pattern = &l->patterns[i];
+
+		if (!pattern->matched && !pattern->matched_upload)
+			add_unmatched(l, element, pattern->text);
+		pattern->matched = false;
+	}
+	if (l->has_verdict && l->unmatched_count == count_before)
+		add_unmatched(l, element, "");
+	l->has_verdict = false;
+}
+
+void result_losses_add_verdict(struct result_losses *l)
+{
+	l->has_verdict = true;
 }
 
 void result_losses_end_element(struct result_losses *l, const char *element)
 {
-	for (uint32_t i = 0; i < l->pattern_count; i++) {
-		struct pattern *pattern = &l->patterns[i];
-
-		if (!pattern->matched_in_element && !pattern->matched_upload)
-			report(l, LOSS_INCOMPLETE, pattern->text, "element %s left no file for %s",
-			       element, pattern_label(pattern));
-		pattern->matched_in_element = false;
-	}
+	l->has_elements = true;
+	check_patterns(l, element);
 }
 
 void result_losses_add_not_run(struct result_losses *l, uint32_t element_count)
@@ -329,11 +370,9 @@ void result_losses_finish(struct result_losses *l)
 			       name);
 		at += sizeof(target) + strlen(name) + 1;
 	}
-	if (l->released_count > 0) /* those archives may have had the only matches */
-		return;
-	for (uint32_t i = 0; i < l->pattern_count; i++)
-		if (!l->patterns[i].matched)
-			report(l, LOSS_UNMATCHED, l->patterns[i].text,
-			       "cannot download %s: the job left no such file",
-			       pattern_label(&l->patterns[i]));
+	if (!l->has_elements)
+		check_patterns(l, NULL);
+	if (l->unmatched_count > UNMATCHED_NAMED_MAX)
+		report(l, LOSS_UNMATCHED, "", "%" PRIu64 " more file(s) are missing in that way",
+		       l->unmatched_count - UNMATCHED_NAMED_MAX);
 }

@@ -7,10 +7,9 @@
 #include "sched/proto/files/tar_scanner.h"
 
 enum loss_kind {
-	LOSS_MISSING,    /* an attempt saved no archive; found by the caller */
-	LOSS_LOST,       /* it saved one, which is gone or damaged; likewise */
-	LOSS_UNMATCHED,  /* no archive has a file for the pattern `path` */
-	LOSS_INCOMPLETE, /* one element has none */
+	LOSS_MISSING, /* an attempt saved no archive; found by the caller */
+	LOSS_LOST,    /* it saved one, which is gone or damaged; likewise */
+	LOSS_UNMATCHED, /* a job or element has no file for the pattern `path`, or has failed for its files */
 	LOSS_NOT_RUN,    /* some elements never started */
 	LOSS_RELEASED,   /* the owner has deleted some, or confirmed them and they are gone */
 	LOSS_KEPT_APART, /* another version of `path` has got a suffix; from result_merger.h */
@@ -27,6 +26,8 @@ struct result_loss {
 	const char *message; /* may contain any bytes of a file name */
 };
 
+/* Whether a download with such a loss is incomplete, so that every reader must fail. */
+bool loss_kind_is_failure(enum loss_kind kind);
 /* The name in the API. */
 const char *loss_kind_name(enum loss_kind kind);
 
@@ -37,9 +38,10 @@ struct id result_name_key(const char *name, size_t len);
 bool result_link_resolve(const char *link, const char *text, char out[PATH_MAX]);
 
 struct result_losses_config {
-	/* As in struct job_files. Entries that match none are ignored. Empty if they are unknown. */
+	/* As in struct job_files, without the optional ones. Each must match an entry. */
 	struct bytes patterns;
-	uint32_t names_max; /* at about 50 bytes of memory each */
+	bool ignores_other_entries;
+	uint32_t names_max; /* at about 50 bytes of memory each; with 0, links are not checked */
 	/* Bounds the time for each entry, in characters compared; 0 for no bound. */
 	uint64_t match_cost_max;
 	void (*report)(void *context, const struct result_loss *loss);
@@ -55,6 +57,8 @@ void result_losses_close(struct result_losses *losses); /* accepts NULL */
 /* The entries after `changed_size` bytes are files that the job left as they were uploaded. */
 void result_losses_begin_archive(struct result_losses *losses, uint64_t changed_size);
 void result_losses_scan(struct result_losses *losses, struct bytes data);
+/* The director has failed the current job or element for its result files. */
+void result_losses_add_verdict(struct result_losses *losses);
 /* After the archives of each element of an array. */
 void result_losses_end_element(struct result_losses *losses, const char *element);
 void result_losses_add_not_run(struct result_losses *losses, uint32_t element_count);

@@ -44,7 +44,11 @@ struct result_merger {
 	struct known_name *names;
 	uint32_t name_count, name_capacity;
 	uint64_t kept_apart_count;
-	bool is_unchecked; /* that has been reported */
+	uint32_t full_archive; /* the first that had a name for which there was no room, or 0 */
+	bool has_foreign_archive;
+	const char *error;
+	/* Of the current archive. */
+	bool has_kept_apart, has_passed_link;
 	struct buffer out;
 	/* The headers of the current archive's links. They wait until their targets have names. */
 	struct buffer links;
@@ -94,6 +98,7 @@ void result_merger_begin_archive(struct result_merger *m, struct result_origin o
 	buffer_clear(&m->links);
 	m->origin = origin;
 	m->changed_size = changed_size;
+	m->has_kept_apart = m->has_passed_link = false;
 	m->archive++;
 }
 
@@ -101,16 +106,6 @@ static void report(const struct result_merger *m, enum loss_kind kind, const cha
 		   const char *message)
 {
 	m->config.report(m->config.context, &(struct result_loss){kind, path, message});
-}
-
-static void report_unchecked(struct result_merger *m, const char *why)
-{
-	char message[160];
-
-	snprintf(message, sizeof(message), "%s, so files of one name may replace each other", why);
-	if (!m->is_unchecked)
-		report(m, LOSS_UNCHECKED, "", message);
-	m->is_unchecked = true;
 }
 
 /* --- Names --- */
@@ -128,7 +123,8 @@ static uint32_t take_name(struct result_merger *m, const char *name, size_t len,
 
 	if (index == ID_MAP_NONE) {
 		if (id_map_add(&m->by_name, key, m->name_count) != OK) {
-			report_unchecked(m, "the results have too many files to compare");
+			if (m->full_archive == 0)
+				m->full_archive = m->archive;
 			return ID_MAP_NONE;
 		}
 		GROW(m->names, m->name_capacity, m->name_count + 1, 16);
@@ -292,11 +288,10 @@ static void write_headers_apart(struct result_merger *m, const struct tar_entry 
 	struct tar_entry renamed = *entry;
 
 	if (!choose_name(m, entry->name, len, renamed.name)) {
-		report_unchecked(m, "a name is too long for a suffix");
-		buffer_must_append(&m->out, buffer_bytes(&m->headers));
+		m->error = "several have a file whose name is too long for a suffix";
 		return;
 	}
-	renamed.is_kept_apart = true;
+	m->has_kept_apart = renamed.is_kept_apart = true;
 	renamed.was_uploaded = false;
 	tar_entry_encode(&renamed, &m->out);
 	if (entry->kind != TAR_DIRECTORY)
@@ -319,6 +314,8 @@ static void begin_entry(struct result_merger *m, const struct tar_entry *entry)
 	const size_t len = is_repeated ? 0 : taken_len(m, entry);
 
 	m->own_name = m->equal_name = ID_MAP_NONE;
+	if (m->full_archive != 0 && m->full_archive < m->archive && !is_repeated)
+		m->error = "they have too many files to compare";
 	if (len == 0) {
 		take_own_name(m, entry);
 		buffer_must_append(&m->out, buffer_bytes(&m->headers));
@@ -351,7 +348,7 @@ static bool hold_link(struct result_merger *m, const struct tar_entry *entry)
 	if (entry->kind != TAR_LINK || m->archive == 1 || entry->position >= m->changed_size)
 		return false;
 	if (buffer_append(&m->links, buffer_bytes(&m->headers)) != OK) {
-		report_unchecked(m, "the results have too many links to follow");
+		m->has_passed_link = true;
 		return false;
 	}
 	buffer_clear(&m->headers);
@@ -405,14 +402,23 @@ static void pass_piece(struct result_merger *m, struct bytes *data)
 struct bytes result_merger_pass(struct result_merger *m, struct bytes data)
 {
 	buffer_clear(&m->out);
-	while (data.len > 0 && m->scanner.phase < TAR_ENDED) {
+	while (data.len > 0 && m->scanner.phase < TAR_ENDED && !m->error) {
 		pass_piece(m, &data);
 		if (m->links.len > 0 && m->scanner.position >= m->changed_size &&
 		    m->scanner.phase == TAR_HEADER && m->headers.len == 0)
 			pass_held_links(m);
 	}
-	if (m->scanner.phase == TAR_INVALID)
-		report_unchecked(m, "an archive is not in the format that witan writes");
+	if (m->has_passed_link && m->has_kept_apart) /* it may lead to another archive's version */
+		m->error = "they have too many links to follow";
+	if (m->error)
+		return (struct bytes){0};
+	if (m->scanner.phase == TAR_INVALID && !m->has_foreign_archive) {
+		m->has_foreign_archive = true;
+		report(m, LOSS_UNCHECKED, "",
+		       "an archive is not in the format that witan writes, so files of one name "
+		       "may "
+		       "replace each other");
+	}
 	if (m->scanner.phase >= TAR_ENDED) {
 		buffer_must_append(&m->out, buffer_bytes(&m->links));
 		buffer_clear(&m->links);
@@ -421,6 +427,11 @@ struct bytes result_merger_pass(struct result_merger *m, struct bytes data)
 		buffer_clear(&m->headers);
 	}
 	return buffer_bytes(&m->out);
+}
+
+const char *result_merger_error(const struct result_merger *m)
+{
+	return m ? m->error : NULL;
 }
 
 void result_merger_finish(struct result_merger *m)
@@ -444,6 +455,17 @@ static const char *skip_suffix_part(const char *text, const char *label)
 	return digits > 0 ? text + len + digits : text;
 }
 
+size_t result_suffix_len(const char *name, size_t start)
+{
+	const char *dot = name + start;
+	const char *end = skip_suffix_part(skip_suffix_part(dot, ELEMENT_SUFFIX), STEP_SUFFIX);
+
+	if (end == dot || start == 0 || dot[-1] == '/')
+		return 0;
+	end = skip_suffix_part(end, REPEAT_SUFFIX);
+	return *end == '\0' || *end == '/' ? (size_t)(end - dot) : 0;
+}
+
 bool result_entry_matches(struct bytes patterns, const struct tar_entry *entry)
 {
 	const char *name = entry->name;
@@ -452,14 +474,10 @@ bool result_entry_matches(struct bytes patterns, const struct tar_entry *entry)
 	if (download_patterns_match(patterns, name))
 		return true;
 	for (const char *dot = name; entry->is_kept_apart && (dot = strchr(dot, '.')); dot++) {
-		const char *end =
-			skip_suffix_part(skip_suffix_part(dot, ELEMENT_SUFFIX), STEP_SUFFIX);
+		const size_t len = result_suffix_len(name, (size_t)(dot - name));
 
-		if (end == dot || dot == name || dot[-1] == '/')
-			continue;
-		end = skip_suffix_part(end, REPEAT_SUFFIX);
-		snprintf(original, sizeof(original), "%.*s%s", (int)(dot - name), name, end);
-		if ((*end == '\0' || *end == '/') && download_patterns_match(patterns, original))
+		snprintf(original, sizeof(original), "%.*s%s", (int)(dot - name), name, dot + len);
+		if (len > 0 && download_patterns_match(patterns, original))
 			return true;
 	}
 	return false;

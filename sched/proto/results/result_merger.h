@@ -14,6 +14,8 @@
 #define RESULTS_FAILED_MARK    "/failed"
 #define RESULTS_SUCCEEDED_MARK "/succeeded"
 
+#define MERGE_ERROR_PREFIX     "cannot merge the files of the elements, steps or tasks: "
+
 /* What tells an archive from the others of a download. Either may be ORIGIN_NONE. */
 struct result_origin {
 	uint32_t element;
@@ -40,8 +42,13 @@ void result_merger_begin_archive(struct result_merger *merger, struct result_ori
 				 uint64_t changed_size);
 /* Returns the stream's next bytes, which may be none. They are valid until the next call. */
 struct bytes result_merger_pass(struct result_merger *merger, struct bytes data);
+/* NULL, or why files can no longer be kept apart. The stream then has no more bytes, and the download
+ * must fail. Accepts NULL. */
+const char *result_merger_error(const struct result_merger *merger);
 /* After the last archive. */
 void result_merger_finish(struct result_merger *merger);
 
+/* The length of a suffix such as `.element-2` that starts there and ends a component, or 0. */
+size_t result_suffix_len(const char *name, size_t start);
 /* Whether the entry matches a download pattern, or did before it was kept apart. */
 bool result_entry_matches(struct bytes patterns, const struct tar_entry *entry);

@@ -75,8 +75,10 @@ export function jobActions(job) {
  */
 export function fileActions(job) {
   const path = ['jobs', job.id, 'files'];
+  // A job that has failed may lack files, and its page says so. Any other download is whole, or fails.
+  const query = { warnings: String(!job.succeeded), confirm: 'false' };
   return [
-    downloadButton('Download files', job.id, () => download(path, { warnings: 'true', confirm: 'false' })),
+    downloadButton('Download files', job.id, () => download(path, query)),
     button('Delete files', () => confirmAction({
       title: `Delete the result files of ${jobTitle(job)}?`,
       text: 'This frees their part of the quota. They cannot be downloaded again.',

@@ -94,9 +94,9 @@ export async function* readItems(segments, query = {}) {
   } while (cursor);
 }
 
-/** @type {(url: string, signal?: AbortSignal) => Promise<Blob>} */
-export async function getBytes(url, signal) {
-  return (await open(url, { signal })).blob().catch(() => {
+/** @type {(url: string) => Promise<Blob>} */
+export async function getBytes(url) {
+  return (await open(url, {})).blob().catch(() => {
     throw new ApiError(0, 'The response was incomplete');
   });
 }

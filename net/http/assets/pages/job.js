@@ -14,7 +14,6 @@ import { capitalize, duration, number, owner, shortId, size } from '../lib/forma
 import {
   ENDED, FAILED, WAITING, attributeLabel, commandText, displayState, failedElements, jobTitle, runTime, stateFilter,
 } from '../lib/job.js';
-import { missingFiles } from '../lib/missing-files.js';
 import { currentRoute, href, hrefWith } from '../lib/router.js';
 import { mayManage } from '../lib/session.js';
 /** @import { JobArray, JobDetail, Step } from '../lib/cluster.js' */
@@ -40,13 +39,6 @@ function reasonView(job) {
       ],
     })),
   ]));
-}
-
-/** @param {JobDetail} job */
-function missingFilesNotice(job) {
-  const [first, ...others] = missingFiles(job);
-  return first &&
-    notice('bad', `Result files are missing: ${first}`, others.length > 0 && `, and ${number(others.length)} more`);
 }
 
 /** @type {(job: JobDetail, steps: Step[]) => View} */
@@ -139,7 +131,6 @@ function valuesCard({ values, columns }) {
 function body(job) {
   const steps = job.step_count > 1 ? cluster.steps(job.id) : null;
   return split([
-    missingFilesNotice(job),
     reasonView(job),
     steps && card({ title: 'Steps' }, loaded(steps, ({ items }) => stepTable(job, items))),
     job.array ? elements(job, job.array) : jobOutput(job, steps?.data?.items ?? []),
@@ -161,7 +152,7 @@ export function jobPage({ id }) {
   return [
     pageHeader(job ? jobTitle(job) : 'Job', {
       subtitle: h('code', {}, job?.id ?? id),
-      status: job && [badge(displayState(job)), missingFiles(job).length > 0 && badge('files missing')],
+      status: job && badge(displayState(job)),
       actions: job && [
         job.download && ENDED.includes(job.state) && hasRun(job) && mayManage(job) && fileActions(job),
         jobActions(job),
