@@ -15,22 +15,23 @@
 
 struct reader {
 	struct input_table *table;
-	uint8_t delimiter, quote;
+	uint8_t quote;
 	bool has_failed;
-	uint32_t line;     /* being parsed */
-	uint32_t row_line; /* where the current row began */
+	uint32_t line; /* being parsed */
 
 	/* The current row. Cells beyond COLUMNS_MAX are only counted. */
 	struct buffer cells; /* allocated in full, so it never moves */
 	struct bytes values[COLUMNS_MAX];
+	bool is_quoted[COLUMNS_MAX];
+	bool has_quote; /* in the cell that is being parsed */
 	uint32_t cell_count;
 	uint32_t width; /* up to its last cell that is not empty */
 
 	uint32_t header_line, header_width; /* 0 before the header */
 	bool is_named[COLUMNS_MAX];
-	bool has_row_names;     /* there has been a warning */
-	struct buffer header;   /* the cells of that line */
-	struct columns columns; /* with the names as they are written there */
+	bool has_row_names;   /* there has been a warning */
+	struct buffer header; /* the cells of that line */
+	struct csv_row row;
 	struct row_review review;
 };
 
@@ -55,18 +56,19 @@ static const char *delimiter_name(uint8_t delimiter)
 /* 1, and then no 2, starts a file without a header. With it, {1} would silently skip that row. */
 static bool is_first_numbered_row(const struct reader *r)
 {
-	return bytes_equal(text_trim(r->values[0]), BYTES("1")) &&
+	return !r->is_quoted[0] && bytes_equal(text_trim(r->values[0]), BYTES("1")) &&
 	       (r->width == 1 || !bytes_equal(text_trim(r->values[1]), BYTES("2")));
 }
 
 static bool read_header(struct reader *r)
 {
-	struct columns *header = &r->columns;
+	struct columns *header = &r->row.columns;
 
 	if (r->width > COLUMNS_MAX)
 		return input_table_fail(r->table, "more than the limit of %u columns", COLUMNS_MAX);
 	if (is_first_numbered_row(r))
-		return input_table_fail(r->table, "`1` is a value, not a name; " HEADER_HINT);
+		return input_table_fail(r->table, "`1` is a value, not a name; " HEADER_HINT
+						  ". If it is a name, put it in double quotes");
 	/* A name that is wrapped within its cell has a line break. */
 	for (size_t i = 0; i < r->cells.len; i++)
 		if (r->cells.data[i] == '\n')
@@ -75,14 +77,17 @@ static bool read_header(struct reader *r)
 		const struct bytes name = text_trim(r->values[i]);
 
 		r->is_named[i] = name.len > 0;
-		if (r->is_named[i])
-			header->names[header->count++] = name;
+		if (!r->is_named[i])
+			continue;
+		r->row.is_name_quoted[header->count] = r->is_quoted[i];
+		header->names[header->count++] = name;
 	}
 	if (!input_table_add_header(r->table, header))
 		return false;
+	row_review_header(r->table, &r->row);
 	r->header = r->cells;
 	init_cells(r);
-	r->header_line = r->row_line;
+	r->header_line = r->row.line;
 	r->header_width = r->width;
 	return true;
 }
@@ -92,7 +97,7 @@ static bool fail_unnamed(const struct reader *r, uint32_t column)
 	return input_table_fail(r->table,
 				"column %u has a value, but no name in line %u; " HEADER_HINT
 				", and a value that contains %s needs double quotes",
-				column + 1, r->header_line, delimiter_name(r->delimiter));
+				column + 1, r->header_line, delimiter_name(r->row.delimiter));
 }
 
 /* pandas and R write the rows' numbers or names into a first column without a name. Numbers change
@@ -130,22 +135,24 @@ static bool read_row(struct reader *r)
 					"ones, or delete it if it is a note",
 					r->cell_count, r->header_width, r->header_line);
 	for (uint32_t i = 0; i < r->header_width; i++) {
-		if (r->is_named[i])
-			r->columns.values[count++] = r->values[i];
-		else if (i == 0)
+		if (r->is_named[i]) {
+			r->row.is_value_quoted[count] = r->is_quoted[i];
+			r->row.columns.values[count++] = r->values[i];
+		} else if (i == 0) {
 			skip_row_name(r, text_trim(r->values[0]));
-		else if (text_trim(r->values[i]).len > 0)
+		} else if (text_trim(r->values[i]).len > 0) {
 			return fail_unnamed(r, i);
+		}
 	}
-	if (repeats_header(&r->columns))
+	if (repeats_header(&r->row.columns))
 		return input_table_fail(r->table, "it repeats the column names; delete it");
-	row_review_add(&r->review, r->table, &r->columns, r->row_line);
-	return input_table_add_row(r->table, r->columns.values, count);
+	row_review_add(&r->review, r->table, &r->row);
+	return input_table_add_row(r->table, r->row.columns.values, count);
 }
 
 static void fail_in_row(struct reader *r)
 {
-	(void)input_table_fail_at(r->table, r->row_line);
+	(void)input_table_fail_at(r->table, r->row.line);
 	r->has_failed = true;
 }
 
@@ -169,8 +176,11 @@ static void on_cell(void *data, size_t len, void *context)
 		fail_in_row(r);
 		return;
 	}
-	if (r->cell_count < COLUMNS_MAX)
+	if (r->cell_count < COLUMNS_MAX) {
 		r->values[r->cell_count] = bytes_of(r->cells.data + start, len);
+		r->is_quoted[r->cell_count] = r->has_quote && r->quote != NO_QUOTE;
+	}
+	r->has_quote = false;
 	r->cell_count++;
 	if (text_trim(cell).len > 0)
 		r->width = r->cell_count;
@@ -185,7 +195,23 @@ static void on_row(int terminator, void *context)
 		fail_in_row(r);
 	buffer_clear(&r->cells);
 	r->cell_count = r->width = 0;
-	r->row_line = r->line + 1;
+	r->row.line = r->line + 1;
+}
+
+/* libcsv does not say whether a cell was quoted, so it gets at most one cell at a time. */
+static bool parse_line(struct reader *r, struct csv_parser *parser, struct bytes line)
+{
+	while (line.len > 0) {
+		const struct bytes cell = bytes_before(line, r->row.delimiter);
+		const size_t len = cell.len < line.len ? cell.len + 1 : cell.len;
+
+		if (bytes_before(cell, '"').len < cell.len)
+			r->has_quote = true;
+		if (csv_parse(parser, line.data, len, on_cell, on_row, r) != len)
+			return false;
+		line = bytes_of(line.data + len, line.len - len);
+	}
+	return csv_parse(parser, "\n", 1, on_cell, on_row, r) == 1;
 }
 
 /* Returns false if the quotes are wrong. For other failures, see `has_failed`. */
@@ -196,16 +222,11 @@ static bool parse(struct reader *r, struct bytes text)
 
 	const int result = csv_init(&parser, CSV_STRICT | CSV_STRICT_FINI | CSV_REPALL_NL);
 	must(result == 0);
-	csv_set_delim(&parser, r->delimiter);
+	csv_set_delim(&parser, r->row.delimiter);
 	csv_set_quote(&parser, r->quote);
 	csv_set_blk_size(&parser, 1u << 20); /* an unclosed quote takes the rest of the file */
-	for (; text.len > 0 && is_valid && !r->has_failed; r->line++) {
-		const struct bytes line = bytes_split(text, '\n', &text);
-
-		is_valid =
-			csv_parse(&parser, line.data, line.len, on_cell, on_row, r) == line.len &&
-			csv_parse(&parser, "\n", 1, on_cell, on_row, r) == 1;
-	}
+	for (; text.len > 0 && is_valid && !r->has_failed; r->line++)
+		is_valid = parse_line(r, &parser, bytes_split(text, '\n', &text));
 	is_valid = is_valid && csv_fini(&parser, on_cell, on_row, r) == 0;
 	csv_free(&parser);
 	return is_valid || r->has_failed;
@@ -244,13 +265,13 @@ static void reader_init(struct reader *r, struct bytes *text, struct input_table
 	*r = (struct reader){.table = table, .quote = quote, .line = 1};
 	/* Excel's way to declare the delimiter. */
 	if (bytes_strip_prefix(&first, BYTES("sep=")) && first.len == 1) {
-		r->delimiter = first.data[0];
+		r->row.delimiter = first.data[0];
 		r->line++;
 		*text = rest;
 	} else {
-		r->delimiter = find_delimiter(*text);
+		r->row.delimiter = find_delimiter(*text);
 	}
-	r->row_line = r->line;
+	r->row.line = r->line;
 	init_cells(r);
 }
 
@@ -265,11 +286,8 @@ static bool read_with_quote(struct bytes text, struct input_table *table, uint8_
 
 	buffer_fini(&r.cells);
 	buffer_fini(&r.header);
-	*bad_quote_line = has_valid_quotes ? 0 : r.row_line;
-	if (!has_valid_quotes || r.has_failed)
-		return false;
-	row_review_finish(&r.review, table);
-	return true;
+	*bad_quote_line = has_valid_quotes ? 0 : r.row.line;
+	return has_valid_quotes && !r.has_failed && row_review_finish(&r.review, table);
 }
 
 /* Many programs never quote, and write 3.5" as it is. That is unambiguous if no cell starts with a

@@ -107,5 +107,6 @@ int table_input_read(struct line_file *out, const struct table_source *source,
 	out->lines = table.lines;
 	out->job = table.job;
 	buffer_fini(&table.warnings);
+	buffer_fini(&table.doubts);
 	return code;
 }

@@ -14,13 +14,14 @@
 #include "sched/job/arrays/row.h"
 
 #define EXCERPT_MAX     60u
-#define RESPONSE_FIELDS 5u
+#define RESPONSE_FIELDS 6u
 
 void input_table_init(struct input_table *table)
 {
 	*table = (struct input_table){.names = BUFFER_INIT(JOB_TEXT_MAX),
 				      .rows = BUFFER_INIT(LINES_SIZE_MAX),
-				      .warnings = BUFFER_INIT(INPUT_TABLE_WARNINGS_MAX)};
+				      .warnings = BUFFER_INIT(INPUT_TABLE_WARNINGS_MAX),
+				      .doubts = BUFFER_INIT(INPUT_TABLE_DOUBTS_MAX)};
 }
 
 void input_table_fini(struct input_table *table)
@@ -28,6 +29,7 @@ void input_table_fini(struct input_table *table)
 	buffer_fini(&table->names);
 	buffer_fini(&table->rows);
 	buffer_fini(&table->warnings);
+	buffer_fini(&table->doubts);
 	row_storage_fini(&table->job);
 }
 
@@ -64,6 +66,20 @@ void input_table_warn(struct input_table *table, const char *format, ...)
 		return;
 	buffer_must_append(&table->warnings, bytes_str(warning));
 	buffer_must_append(&table->warnings, BYTES("\n"));
+}
+
+void input_table_doubt(struct input_table *table, uint32_t column, const char *format, ...)
+{
+	char message[INPUT_TABLE_MESSAGE_MAX];
+	struct pack p = pack_to(&table->doubts);
+	va_list arguments;
+
+	va_start(arguments, format);
+	vsnprintf(message, sizeof(message), format, arguments);
+	va_end(arguments);
+	pack_u64(&p, column);
+	pack_bin(&p, bytes_str(message));
+	must_ok(pack_end(&p));
 }
 
 struct bytes input_table_excerpt(struct bytes value)
@@ -258,6 +274,7 @@ enum err input_table_encode(const struct input_table *table, struct buffer *out)
 	pack_raw(&p, buffer_bytes(&table->names));
 	pack_u64(&p, table->lines.count);
 	pack_bin(&p, buffer_bytes(&table->rows));
+	pack_bin(&p, buffer_bytes(&table->doubts));
 	return pack_end(&p);
 }
 
@@ -283,11 +300,13 @@ bool input_table_decode(struct bytes response, struct input_table *table)
 	const struct bytes names = columns_decode(&u);
 	const uint32_t count = unpack_u32(&u);
 	const struct bytes rows = unpack_bin(&u, LINES_SIZE_MAX);
+	const struct bytes doubts = unpack_bin(&u, INPUT_TABLE_DOUBTS_MAX);
 
 	if (unpack_err(&u) != OK || !has_rows(rows, count))
 		return input_table_fail(table, "cannot decode the response of witan-fetch; check "
 					       "that it has the same version as witan");
 	buffer_must_append(&table->warnings, warnings);
+	buffer_must_append(&table->doubts, doubts);
 	buffer_must_append(&table->names, names);
 	buffer_must_append(&table->rows, rows);
 	table->lines.count = count;

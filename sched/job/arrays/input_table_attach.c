@@ -2,8 +2,10 @@
 #include <sodium.h>
 #include <string.h>
 
+#include "core/base/bytes_ops.h"
 #include "core/base/must.h"
 #include "sched/job/arrays/input_table.h"
+#include "sched/job/arrays/placeholder_check.h"
 #include "sched/job/arrays/table_command.h"
 
 /* The total size of the elements that one submission builds in order to check their rows. */
@@ -38,6 +40,27 @@ static bool check_rows(struct input_table *table, const struct job_spec *spec)
 	return true;
 }
 
+/* After table_command_prepare(), the command also has the columns of the variables and the directory. */
+static bool check_doubts(struct input_table *table, const struct job_spec *spec)
+{
+	struct unpack u = unpack_of(buffer_bytes(&table->doubts));
+	struct columns columns;
+
+	columns_read(spec->columns, &columns);
+	const bool names_any = placeholder_is_in_command(spec, &columns);
+
+	while (u.remaining.len > 0 && unpack_err(&u) == OK) {
+		const uint32_t column = unpack_u32(&u);
+		const struct bytes message = unpack_bin(&u, INPUT_TABLE_MESSAGE_MAX);
+		const bool is_named = column < columns.count &&
+				      placeholder_names_column(spec, columns.names[column]);
+
+		if (is_named || !names_any)
+			return input_table_fail(table, "%.*s", BYTES_ARG(message));
+	}
+	return true;
+}
+
 bool input_table_attach(struct input_table *table, struct job_spec *spec)
 {
 	must(table->lines.count > 0);
@@ -45,5 +68,6 @@ bool input_table_attach(struct input_table *table, struct job_spec *spec)
 			   table->rows.len, NULL, 0);
 	job_spec_set_lines(spec, table->lines);
 	spec->columns = buffer_bytes(&table->names);
-	return table_command_prepare(table, spec) && check_rows(table, spec);
+	return table_command_prepare(table, spec) && check_doubts(table, spec) &&
+	       check_rows(table, spec);
 }

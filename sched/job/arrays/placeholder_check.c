@@ -9,6 +9,10 @@
 
 /* In one job. Each reads the whole argument and the environment. */
 #define VARIABLE_SEARCHES_MAX 16u
+/* Likewise. Each reads the whole command. */
+#define NAME_SEARCHES_MAX 64u
+/* Shorter words differ by one letter from too many others. */
+#define SIMILAR_LENGTH_MIN 4u
 
 /* Whether the table has several columns that it calls `name`. */
 static bool is_repeated(struct bytes name, const struct columns *columns)
@@ -34,6 +38,53 @@ bool placeholder_looks_like_name(struct bytes name, const struct columns *column
 		if (!isalnum(name.data[i]) && !strchr("_.#/%", name.data[i]) && name.data[i] < 0x80)
 			return false;
 	return true;
+}
+
+static bool is_word_character(uint8_t c)
+{
+	return isalnum(c) || c == '_' || c >= 0x80;
+}
+
+/* The letters, digits and _ with which `text` begins. */
+static struct bytes leading_word(struct bytes text)
+{
+	size_t len = 0;
+
+	while (len < text.len && is_word_character(text.data[len]))
+		len++;
+	return bytes_of(text.data, len);
+}
+
+/* Whether `a` and `b` differ at most in case, and by one letter or by the order of two. A short word keeps
+ * its first letter, so awk's {next} is not the column `text`. Takes linear time, unlike an edit distance. */
+static bool is_similar(struct bytes a, struct bytes b)
+{
+	size_t start = 0, a_end = a.len, b_end = b.len;
+
+	while (start < a_end && start < b_end && tolower(a.data[start]) == tolower(b.data[start]))
+		start++;
+	while (start < a_end && start < b_end &&
+	       tolower(a.data[a_end - 1]) == tolower(b.data[b_end - 1])) {
+		a_end--;
+		b_end--;
+	}
+	if (a_end == start + 2 && b_end == start + 2)
+		return a.data[start] == b.data[start + 1] && a.data[start + 1] == b.data[start];
+	if (start == 0 && a.len == SIMILAR_LENGTH_MIN)
+		return false;
+	return a_end <= start + 1 && b_end <= start + 1;
+}
+
+uint32_t placeholder_find_similar(struct bytes name, const struct columns *columns)
+{
+	uint32_t i = 0;
+
+	if (name.len < SIMILAR_LENGTH_MIN || isdigit(name.data[0]) ||
+	    leading_word(name).len < name.len || columns_find(columns, name) < columns->count)
+		return columns->count;
+	while (i < columns->count && !is_similar(name, columns->names[i]))
+		i++;
+	return i;
 }
 
 /* Braces in an argument with other syntax are left to the program. */
@@ -73,6 +124,38 @@ bool placeholder_is_in_command(const struct job_spec *spec, const struct columns
 		     left > 0; left--)
 			if (uses_columns(unpack_text(&u, JOB_TEXT_MAX), columns))
 				return true;
+	return false;
+}
+
+static bool has_variable(struct bytes text, struct bytes variable)
+{
+	const uint8_t *found;
+
+	while (text.len > 0 && (found = memmem(text.data, text.len, variable.data, variable.len))) {
+		text = bytes_of(found + variable.len,
+				text.len - (size_t)(found - text.data) - variable.len);
+		if (text.len == 0 || !is_word_character(text.data[0]))
+			return true;
+	}
+	return false;
+}
+
+bool placeholder_names_column(const struct job_spec *spec, struct bytes name)
+{
+	const struct columns only = {.names = {name}, .count = 1};
+	const struct column_variable variable = column_variable(name);
+	struct unpack u;
+
+	for (uint32_t i = 0; i < job_spec_step_count(spec); i++) {
+		for (uint32_t left = unpack_init_array(&u, job_spec_step(spec, i).command);
+		     left > 0; left--) {
+			const struct bytes argument = unpack_text(&u, JOB_TEXT_MAX);
+
+			if (columns_appear_in(&only, argument) ||
+			    has_variable(argument, bytes_str(variable.s)))
+				return true;
+		}
+	}
 	return false;
 }
 
@@ -220,49 +303,112 @@ static bool may_set_variable(struct bytes text, struct bytes name)
 	return false;
 }
 
-/* Consume `rest` up to the next $COLUMN_name or ${COLUMN_name}. ${COLUMN_name:-default} and its like
- * allow for a column that is absent. */
+/* Consume `rest` up to the next $name or ${name}. ${name:-default} and its like allow for a variable
+ * that is not set. */
 static bool next_variable(struct bytes *rest, struct bytes *variable)
 {
 	while (rest->len > 0) {
 		(void)bytes_split(*rest, '$', rest);
 		const bool has_brace = bytes_strip_prefix(rest, BYTES("{"));
-		size_t len = 0;
 
-		while (len < rest->len && (isalnum(rest->data[len]) || rest->data[len] == '_' ||
-					   rest->data[len] >= 0x80))
-			len++;
-		*variable = bytes_of(rest->data, len);
-		if (bytes_has_prefix(*variable, BYTES(COLUMN_VARIABLE_PREFIX)) &&
-		    len > strlen(COLUMN_VARIABLE_PREFIX) &&
-		    (!has_brace || (len < rest->len && rest->data[len] == '}')))
+		*variable = leading_word(*rest);
+		const bool is_closed =
+			variable->len < rest->len && rest->data[variable->len] == '}';
+
+		if (variable->len > 0 && (!has_brace || is_closed))
 			return true;
 	}
 	return false;
 }
 
-/* A shell would expand the variable of a missing column to nothing. */
-static bool check_variables(struct input_table *table, struct bytes argument, struct bytes env,
-			    const struct columns *columns, uint32_t *searches)
+/* The checks of one job's arguments. */
+struct argument_check {
+	struct input_table *table;
+	const struct job_spec *spec;
+	const struct columns *columns;
+	uint32_t variable_searches, name_searches;
+};
+
+static bool is_unset(struct argument_check *check, struct bytes argument, struct bytes variable)
 {
-	for (struct bytes rest = argument, variable;
-	     *searches < VARIABLE_SEARCHES_MAX && next_variable(&rest, &variable);) {
+	if (check->variable_searches == VARIABLE_SEARCHES_MAX)
+		return false;
+	check->variable_searches++;
+	return !may_set_variable(argument, variable) &&
+	       !may_set_variable(check->spec->env, variable);
+}
+
+/* A shell would expand the variable of a missing column to nothing. */
+static bool check_variables(struct argument_check *check, struct bytes argument)
+{
+	for (struct bytes rest = argument, variable; next_variable(&rest, &variable);) {
 		struct bytes name = variable;
 
-		if (columns_have_variable(columns, variable))
+		if (!bytes_strip_prefix(&name, BYTES(COLUMN_VARIABLE_PREFIX)) || name.len == 0 ||
+		    columns_have_variable(check->columns, variable) ||
+		    !is_unset(check, argument, variable))
 			continue;
-		++*searches;
-		if (may_set_variable(argument, variable) || may_set_variable(env, variable))
-			continue;
-		(void)bytes_strip_prefix(&name, BYTES(COLUMN_VARIABLE_PREFIX));
-		if (is_repeated(name, columns))
-			return refuse_repeated(table, name);
+		if (is_repeated(name, check->columns))
+			return refuse_repeated(check->table, name);
 		variable = input_table_excerpt(variable);
 		return input_table_fail(
-			table,
+			check->table,
 			"$%.*s is not the variable of a column; if it may be unset, "
 			"write ${%.*s-}; the columns are%s",
-			BYTES_ARG(variable), BYTES_ARG(variable), list_columns(columns).s);
+			BYTES_ARG(variable), BYTES_ARG(variable), list_columns(check->columns).s);
+	}
+	return true;
+}
+
+/* A worker may set a variable such as $PATH, and a shell sets $1. */
+static bool may_be_inherited(struct bytes variable)
+{
+	for (size_t i = 0; i < variable.len; i++)
+		if (islower(variable.data[i]))
+			return false;
+	return true;
+}
+
+/* Refuses $name for $COLUMN_name, unless the job also names that column in the right way. */
+static bool check_script(struct argument_check *check, struct bytes script)
+{
+	for (struct bytes rest = script, variable; next_variable(&rest, &variable);) {
+		const uint32_t column = columns_find_variable(check->columns, variable);
+
+		if (column == check->columns->count || may_be_inherited(variable) ||
+		    !is_unset(check, script, variable) ||
+		    placeholder_names_column(check->spec, check->columns->names[column]))
+			continue;
+		return input_table_fail(check->table,
+					"$%.*s is not set; for the column, write \"$%s\". If it "
+					"may be unset, write ${%.*s-}",
+					BYTES_ARG(variable), column_variable(variable).s,
+					BYTES_ARG(variable));
+	}
+	return true;
+}
+
+/* Refuses {alpah} for a column `alpha`, unless the job also names that column in the right way. */
+static bool check_similar_names(struct argument_check *check, struct bytes argument)
+{
+	for (struct bytes before, name; check->name_searches < NAME_SEARCHES_MAX &&
+					placeholder_next(&argument, &before, &name);) {
+		/* {{name}} belongs to a template, and %{name} to a format. */
+		if (before.len > 0 && strchr("{%", before.data[before.len - 1]))
+			continue;
+		const uint32_t column = placeholder_find_similar(name, check->columns);
+
+		if (column == check->columns->count)
+			continue;
+		check->name_searches++;
+		if (placeholder_names_column(check->spec, check->columns->names[column]))
+			continue;
+		return input_table_fail(check->table,
+					"{%.*s} is not a column; in a script, read the variable "
+					"%s. To pass it as written, write '\\{%.*s}'",
+					BYTES_ARG(name),
+					column_variable(check->columns->names[column]).s,
+					BYTES_ARG(name));
 	}
 	return true;
 }
@@ -273,7 +419,7 @@ bool placeholder_check_command(struct input_table *table, const struct job_spec 
 	struct misplaced_column misplaced;
 	struct columns columns;
 	struct bytes unreadable;
-	uint32_t searches = 0;
+	struct argument_check check = {.table = table, .spec = spec, .columns = &columns};
 	struct unpack u;
 
 	columns_read(spec->columns, &columns);
@@ -288,12 +434,19 @@ bool placeholder_check_command(struct input_table *table, const struct job_spec 
 		return refuse_misplaced(table, &misplaced);
 	}
 	for (uint32_t i = 0; i < job_spec_step_count(spec); i++) {
+		struct shell_options shell =
+			shell_options_begin(spec->exec_options.image.entrypoint);
+
 		for (uint32_t left = unpack_init_array(&u, job_spec_step(spec, i).command);
 		     left > 0; left--) {
 			const struct bytes argument = unpack_text(&u, JOB_TEXT_MAX);
 
 			if (!placeholder_check_names(table, argument, &columns, uses_column) ||
-			    !check_variables(table, argument, spec->env, &columns, &searches))
+			    !check_variables(&check, argument) ||
+			    !check_similar_names(&check, argument))
+				return false;
+			if (shell_options_is_script(&shell, argument) &&
+			    !check_script(&check, argument))
 				return false;
 		}
 	}

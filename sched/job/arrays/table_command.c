@@ -60,23 +60,29 @@ static bool encode_words(const struct word_list *first, const struct word_list *
 
 /* --- Escapes --- */
 
-static bool strip_backslash(struct bytes *text)
+static bool has_backslash(struct bytes before)
 {
-	if (text->len == 0 || text->data[text->len - 1] != '\\')
-		return false;
-	text->len--;
-	return true;
+	return before.len > 0 && before.data[before.len - 1] == '\\';
 }
 
-/* Only in such a text is a word in braces refused. */
+/* Only in such a text is any word in braces refused. */
 static bool is_plain_between_braces(struct bytes text)
 {
 	for (struct bytes before, name; placeholder_next(&text, &before, &name);) {
-		(void)strip_backslash(&before);
+		if (has_backslash(before))
+			before.len--;
 		if (!placeholder_is_plain_text(before))
 			return false;
 	}
 	return placeholder_is_plain_text(text);
+}
+
+/* {} and {1} are refused only in some commands, so a backslash stays before them. */
+static bool may_be_refused(const struct rewriter *r, struct bytes name, bool is_plain)
+{
+	if (is_plain && placeholder_looks_like_name(name, &r->columns, true))
+		return true;
+	return placeholder_find_similar(name, &r->columns) < r->columns.count;
 }
 
 enum escape_form {
@@ -115,12 +121,11 @@ static struct resolved resolve(const struct rewriter *r, struct bytes text, enum
 		const uint32_t column =
 			columns_find(&r->columns, bytes_str(column_name_of(name, 0).s));
 		const bool is_column = column < r->columns.count;
-		/* {} and {1} are refused only in some commands, so a backslash stays before them. */
-		const bool needs_escape =
-			is_column ||
-			(is_plain && placeholder_looks_like_name(name, &r->columns, true));
-		const bool is_escaped = needs_escape && strip_backslash(&before);
+		const bool is_escaped =
+			has_backslash(before) && (is_column || may_be_refused(r, name, is_plain));
 
+		if (is_escaped)
+			before.len--;
 		buffer_must_append(out, before);
 		if (is_escaped) {
 			append_escape(out, name, form);

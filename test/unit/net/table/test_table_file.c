@@ -50,13 +50,6 @@ static void expect_error(const char *file, const char *message)
 		fail_msg("%s: `%s` lacks `%s`", file, table.error, message);
 }
 
-static void expect_warning(const char *file, const char *message)
-{
-	assert_true(read_table(bytes_str(file)));
-	buffer_must_append(&table.warnings, bytes_of("", 1));
-	assert_non_null(strstr((const char *)table.warnings.data, message));
-}
-
 static void spreadsheets_give_the_rows_of_a_clean_file(void **state)
 {
 	static const char *const files[] = {
@@ -120,12 +113,17 @@ static void refusals_name_the_cause(void **state)
 	expect_error("{\"a\": 1, \"b\": 1}\n{\"b\": 1}\n", "line 2: `a` is missing");
 }
 
-static void doubtful_rows_run_with_a_warning(void **state)
+static void units_and_totals_run_only_in_quotes(void **state)
 {
 	(void)state;
-	expect_warning("a;b\nx;0,5\n", "line 2: `0,5` is passed as written");
-	expect_warning("a,b\n,kg\nx,1\ny,2\n", "line 2 is the only one without a number for `b`");
-	expect_warning("a,b\nx,1\nTotal,1\n", "line 3 looks like a total");
+	expect_error("a,b\n,kg\nx,1\ny,2\n", "line 2 is the only one without a number for `b`");
+	expect_error("a;b\n;kg\nx;0,5\ny;2\n", "line 2 is the only one without a number for `b`");
+	expect_rows("a,b\n,\"kg\"\nx,1\ny,2\n", "\tkg\t\nx\t1\t\ny\t2\t\n");
+	expect_rows("a,b\nw,None\nx,1\ny,2\n", "w\tNone\t\nx\t1\t\ny\t2\t\n");
+	expect_rows("a,b\n1,low\n2,1\n3,2\n", "1\tlow\t\n2\t1\t\n3\t2\t\n");
+	expect_error("a,b\nx,1\nTotal,1\n", "line 3 looks like a total");
+	expect_rows("a,b\nx,1\n\"Total\",1\n", "x\t1\t\nTotal\t1\t\n");
+	expect_rows("op\nmean\nsum\n", "mean\t\nsum\t\n");
 }
 
 static void lists_combine_with_the_last_changing_fastest(void **state)
@@ -162,6 +160,60 @@ static bool is_accepted(const char *const *argv)
 }
 
 #define ARGV(...) ((const char *const[]){__VA_ARGS__, NULL})
+
+static void a_number_with_a_comma_is_refused_if_the_job_may_read_it(void **state)
+{
+	static const char *const refused[] = {"a;b\nx;0,5\n", "\"a\";\"b\"\n\"x\";-1.234,5\n",
+					      "a,b\nx,\"0,5\"\n", "a\tb\nx\t1,234.5\n"};
+	static const char *const accepted[] = {"a;b\nx;\"0,5\"\n", "a,\"b\"\nx,\"64,128\"\n",
+					       "a;b\nx;1,2,3\n", "a;b\nx;0.1,0.2\n",
+					       "{\"a\": 1, \"b\": \"0,5\"}"};
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(refused) / sizeof(*refused); i++) {
+		assert_true(read_table(bytes_str(refused[i])));
+		assert_true(is_accepted(ARGV("fit", "{a}")));
+		assert_false(is_accepted(ARGV("fit", "{b}")));
+		assert_false(is_accepted(ARGV("sh", "-c", "fit $COLUMN_a $COLUMN_b")));
+		assert_false(is_accepted(ARGV("./reads-the-variables")));
+		assert_non_null(strstr(table.error, "line 2 of the table has"));
+	}
+	for (size_t i = 0; i < sizeof(accepted) / sizeof(*accepted); i++) {
+		assert_true(read_table(bytes_str(accepted[i])));
+		assert_true(is_accepted(ARGV("fit", "{b}")));
+	}
+}
+
+static void numeric_names_need_a_job_that_names_a_column(void **state)
+{
+	(void)state;
+	expect_rows("10,0.5\n20,0.7\n", "20\t0.7\t\n");
+	assert_true(is_accepted(ARGV("fit", "{10}")));
+	assert_false(is_accepted(ARGV("sh", "-c", "fit {1} {2}")));
+	assert_non_null(strstr(table.error, "line 1 of the table would not run"));
+	expect_rows("a.dat,0.5\nb.dat,0.7\n", "b.dat\t0.7\t\n");
+	assert_false(is_accepted(ARGV("./reads-the-variables")));
+	expect_rows("district,2018\nnorth,7\n", "north\t7\t\n");
+	assert_true(is_accepted(ARGV("./reads-the-variables")));
+	expect_rows("\"1\",\"2018\"\n20,7\n", "20\t7\t\n");
+	assert_true(is_accepted(ARGV("./reads-the-variables")));
+}
+
+static void a_script_cannot_misspell_a_column(void **state)
+{
+	(void)state;
+	expect_rows("alpha,HOME,n\n1,2,3\n", "1\t2\t3\t\n");
+	assert_false(is_accepted(ARGV("sh", "-c", "echo {alpah}")));
+	assert_non_null(strstr(table.error, "COLUMN_alpha"));
+	assert_false(is_accepted(ARGV("python3", "-c", "fit({Alpha})")));
+	assert_false(is_accepted(ARGV("sh", "-c", "echo \"$alpha\"")));
+	assert_false(is_accepted(ARGV("sh", "-c", "echo $COLUMN_n ${alpha}")));
+	assert_true(is_accepted(ARGV("sh", "-c", "echo \\{alpah} ${alpha-} $HOME")));
+	assert_true(is_accepted(ARGV("sh", "-c", "for n in 1 2; do echo $n; done")));
+	assert_true(is_accepted(ARGV("python3", "-c", "print(f'{alphas}')", "{alpha}")));
+	assert_true(is_accepted(ARGV("sh", "-c", "awk '{next}'; echo {{alphas}} {m} %{alphas}")));
+	assert_true(is_accepted(ARGV("jq", "--arg", "alpha", "1", ". + $alpha")));
+}
 
 static void a_script_cannot_contain_a_column(void **state)
 {
@@ -268,8 +320,12 @@ static void a_column_shares_its_argument_only_with_plain_text(void **state)
 		    !job_spec_validate(&spec) != is_allowed)
 			fail_msg("`%s` should be %s", argument,
 				 is_allowed ? "accepted" : "refused");
-		assert_int_equal(is_accepted(ARGV("sh", "-c", argument)),
-				 !is_replaced && !is_misspelt);
+		const bool is_script_accepted = is_accepted(ARGV("sh", "-c", argument));
+		const bool lacks_prefix = !is_script_accepted &&
+					  (strstr(argument, "$a") || strstr(argument, "${a}")) &&
+					  strstr(table.error, "$a is not set");
+
+		assert_int_equal(is_script_accepted, !is_replaced && !is_misspelt && !lacks_prefix);
 		refused += !is_allowed;
 		replaced += is_allowed && is_replaced;
 	}
@@ -374,7 +430,10 @@ int main(void)
 		cmocka_unit_test(only_quotes_keep_the_spaces_around_a_cell),
 		cmocka_unit_test(json_values_keep_their_spelling),
 		cmocka_unit_test(refusals_name_the_cause),
-		cmocka_unit_test(doubtful_rows_run_with_a_warning),
+		cmocka_unit_test(units_and_totals_run_only_in_quotes),
+		cmocka_unit_test(a_number_with_a_comma_is_refused_if_the_job_may_read_it),
+		cmocka_unit_test(numeric_names_need_a_job_that_names_a_column),
+		cmocka_unit_test(a_script_cannot_misspell_a_column),
 		cmocka_unit_test(lists_combine_with_the_last_changing_fastest),
 		cmocka_unit_test(a_script_cannot_contain_a_column),
 		cmocka_unit_test(a_shell_gets_a_column_with_a_non_ascii_name_as_an_argument),
