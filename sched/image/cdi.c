@@ -179,9 +179,19 @@ static void extend_library_path(void)
 	free(path);
 }
 
+/* ROCm's images have their libraries. `void` is how NVIDIA's own runtime is told to add none. */
+static bool needs_driver_libraries(void)
+{
+	const char *wanted = getenv("NVIDIA_VISIBLE_DEVICES");
+
+	if (getenv("ROCR_VISIBLE_DEVICES") || (wanted && strcmp(wanted, "void") == 0))
+		return false;
+	return access("/dev/nvidiactl", F_OK) == 0;
+}
+
 bool cdi_add_gpus(struct binds *binds)
 {
-	const bool needs_file = !getenv("ROCR_VISIBLE_DEVICES"); /* ROCm's images have libraries */
+	const bool needs_file = needs_driver_libraries();
 	bool ok = true, found = false;
 	glob_t files;
 
@@ -195,12 +205,15 @@ bool cdi_add_gpus(struct binds *binds)
 			ok = cdi_apply_file(files.gl_pathv[i], false, binds, &found);
 		globfree(&files);
 	}
+	if (ok && !found && needs_file)
+		ok = report("no CDI file on this worker lists the job's GPUs, so the image would "
+			    "get no driver libraries; "
+			    "run `nvidia-ctk cdi generate --output=/etc/cdi/nvidia.yaml` there. If "
+			    "the job brings its own, "
+			    "add --env NVIDIA_VISIBLE_DEVICES=void");
 	if (!ok)
 		end_mark_set(STDOUT_FILENO, END_MARK_SETUP_FAILED);
 	if (found)
 		extend_library_path();
-	else if (ok && needs_file)
-		report("warning: no CDI file on this worker lists the job's GPUs, so the image "
-		       "gets no driver libraries; see `witan doctor` there");
 	return ok;
 }

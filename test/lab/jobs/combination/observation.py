@@ -18,8 +18,7 @@ ISOLATED_UIDS = range(2013265920, 2080374784)
 SOON_S = PATIENCE_S / 8  # for what should follow at once
 FILLER_BYTES = 1000000
 CUT_MARK = re.compile(r"\nwitan: \.\.\. \d+ bytes of stdout cut out here \.\.\.\n")
-NOTICES = re.compile(r"witan: warning: no CDI file|"
-                     r"witan: warning: the job was killed, so its result files may be unfinished|"
+NOTICES = re.compile(r"witan: warning: the job was killed, so its result files may be unfinished|"
                      r"witan-slurm: error: job \d+ was (cancelled or requeued|stopped by its time limit)")
 
 
