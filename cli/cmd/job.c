@@ -154,6 +154,16 @@ static const struct command_option selection_options[] = {
 	{0},
 };
 
+static const struct command_option continue_options[] = {
+	DISCARD_CHECKPOINT_OPTION,
+	{0},
+};
+
+static bool discards_checkpoint(const struct command_line *line)
+{
+	return option_is_known(line, DISCARD_CHECKPOINT) && option_is_set(line, DISCARD_CHECKPOINT);
+}
+
 /* `more_options` is a further table, or NULL. */
 #define SELECTS_JOBS(more_options)                                                                 \
 	.arguments = {{.name = "ID",                                                               \
@@ -164,11 +174,13 @@ static const struct command_option selection_options[] = {
 	.options = {selection_options, JOB_FILTER_OPTIONS, history_filter_options, more_options}
 
 /* With `one_of_several`, an error is prefixed with the job that it concerns. */
-static int apply_action(struct client *c, enum job_action action, const char *job, const char *step,
-			bool one_of_several)
+static int apply_action(struct command_context *ctx, enum job_action action, const char *job,
+			const char *step, bool one_of_several)
 {
+	struct client *c = ctx->client;
 	const bool cancels = action == JOB_ACTION_CANCEL; /* has a method of its own */
-	struct job_action_request request = {.action = action};
+	struct job_action_request request = {.action = action,
+					     .discards_checkpoint = discards_checkpoint(ctx->line)};
 
 	if (strlen(job) >= sizeof(request.prefix))
 		return fail(EXIT_USAGE, "`%s` is not a job id", job);
@@ -212,7 +224,8 @@ static int run_action_by_filter(struct command_context *ctx, enum job_action act
 	if (action == JOB_ACTION_CANCEL && !names_owner && isatty(STDIN_FILENO) &&
 	    !option_is_set(ctx->line, "--yes"))
 		return bulk_action_cancel_asking(ctx->client, &pages, ctx->format);
-	return bulk_action_apply(ctx->client, &pages, action, ctx->format);
+	return bulk_action_apply(ctx->client, &pages, action, discards_checkpoint(ctx->line),
+				 ctx->format);
 }
 
 /* Continues after a failure, and returns the exit code of the first. */
@@ -224,11 +237,11 @@ static int run_action(struct command_context *ctx)
 	if (line->argument_count == 0)
 		return run_action_by_filter(ctx, (enum job_action)line->command->action);
 	for (uint32_t i = 0; i < line->option_count; i++)
-		if (!line->options[i].option->global)
+		if (!line->options[i].option->global && line->options[i].option != continue_options)
 			return fail(EXIT_USAGE, "%s cannot be combined with job ids",
 				    line->options[i].option->name);
 	for (uint32_t i = 0; i < line->argument_count; i++) {
-		int code = apply_action(ctx->client, (enum job_action)line->command->action,
+		int code = apply_action(ctx, (enum job_action)line->command->action,
 					line->arguments[i], "", line->argument_count > 1);
 
 		if (result == EXIT_OK)
@@ -251,7 +264,7 @@ static int run_skip(struct command_context *ctx)
 {
 	const char *job = ctx->line->arguments[0], *step = ctx->line->arguments[1];
 
-	return apply_action(ctx->client, JOB_ACTION_SKIP, job, step ? step : "", false);
+	return apply_action(ctx, JOB_ACTION_SKIP, job, step ? step : "", false);
 }
 
 static int run_requeue(struct command_context *ctx)
@@ -494,7 +507,7 @@ static const struct command subcommands[] = {
 	{
 		.name = "resume",
 		.summary = "Resume stopped jobs",
-		SELECTS_JOBS(NULL),
+		SELECTS_JOBS(continue_options),
 		.examples = {"witan job resume 3ce67dc0"},
 		.run = run_action,
 		.action = JOB_ACTION_RESUME,
@@ -517,7 +530,7 @@ static const struct command subcommands[] = {
 			       "working directory was lost with its worker. For an array, retries "
 			       "the failed elements. The job keeps the files that were uploaded "
 			       "with it; see `witan job rerun`.",
-		SELECTS_JOBS(NULL),
+		SELECTS_JOBS(continue_options),
 		.examples = {"witan job retry 3ce67dc0", "witan job retry --failed --since 2h"},
 		.run = run_retry,
 		.action = JOB_ACTION_RETRY,

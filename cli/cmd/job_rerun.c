@@ -30,12 +30,14 @@ const struct command_option job_rerun_options[] = {
 	 .max_count = UNLIMITED,
 	 .kind = VALUE_FILE},
 	REREAD_OPTION,
+	{.name = "--keep-files", .help = "Use the stored files, and change only the limits"},
 	{.name = "--memory", .value = "SIZE", .help = "New memory limit, such as 4G"},
 	{.name = "--cpu", .alias = "--cpus", .value = "CORES", .help = "New number of CPU cores"},
 	{.name = "--timeout", .value = "DURATION", .help = "New time limit, such as 2h"},
 	{.name = "--processes", .value = "N", .help = "New limit on processes and threads"},
 	{.name = "--max-output", .value = "SIZE", .help = "New output limit per stream"},
 	{.name = "--max-parallel", .value = "N", .help = "New limit on active elements"},
+	DISCARD_CHECKPOINT_OPTION,
 	RESULTS_OPTION,
 	RESULTS_BY_OPTION,
 	{0},
@@ -197,31 +199,35 @@ static int retry_with_upload(const struct command_line *line, struct client *c, 
 static int retry(const struct command_line *line, struct client *c, const struct job_facts *job,
 		 const struct rerun_limits *limits)
 {
-	struct job_rerun_request request = {.limits = *limits};
+	struct job_rerun_request request = {
+		.limits = *limits, .discards_checkpoint = option_is_set(line, DISCARD_CHECKPOINT)};
+	const bool keeps_files = option_is_set(line, "--keep-files");
 	const bool has_row_uploads = job_sources_have_row_uploads(job->id);
 	const struct id_text id = id_text(job->id);
 
 	id_format(job->id, request.prefix);
-	if (has_row_uploads && (!rerun_limits_any(limits) || option_is_set(line, "--upload")))
+	if (keeps_files && option_is_set(line, "--upload"))
+		return fail(EXIT_USAGE, "--keep-files cannot be combined with --upload");
+	if (has_row_uploads && !keeps_files)
 		return fail(EXIT_USAGE,
 			    "each row of job %.8s has its own files, which a rerun cannot replace; "
-			    "repeat "
-			    "`witan run` with --results and --resume, or use the stored files with "
-			    "`witan job retry %.8s`",
-			    id.s, id.s);
+			    "repeat `witan run` with --results and --resume, or add --keep-files "
+			    "to use the stored ones",
+			    id.s);
 	const int code = job_sources_check_unchanged(job->id);
 
 	if (code != EXIT_OK)
 		return code;
-	if (has_row_uploads)
-		fail(EXIT_OK,
-		     "warning: each row has its own files, so the rerun uses the stored ones");
-	else if (job->has_upload)
+	if (job->has_upload && !keeps_files)
 		return retry_with_upload(line, c, job->id, request);
 	if (rerun_limits_any(limits))
 		return send_rerun(c, &request);
+	struct job_action_request action = {.action = JOB_ACTION_RETRY,
+					    .discards_checkpoint = request.discards_checkpoint};
+
+	id_format(job->id, action.prefix);
 	return set_warning_call(c, RPC_JOB_ACTION, id.s,
-				ARGUMENTS(job_action_encode, JOB_ACTION_RETRY, id.s));
+				ARGUMENTS(job_action_request_encode, &action));
 }
 
 static int wait_and_gather(struct command_context *ctx, const struct job_facts *job)

@@ -4,6 +4,13 @@
 #include "cli/base/command.h"
 #include "cli/client/local.h"
 
+#define DISCARD_CHECKPOINT "--discard-checkpoint"
+#define DISCARD_CHECKPOINT_OPTION                                                                  \
+	{                                                                                          \
+		.name = DISCARD_CHECKPOINT,                                                        \
+		.help = "Go on even if the latest checkpoint cannot be stored"                     \
+	}
+
 extern const struct command_option job_rerun_options[];
 
 int job_rerun_run(struct command_context *ctx);

@@ -18,6 +18,7 @@
 
 struct selection {
 	enum job_action action;
+	bool discards_checkpoint;
 	const struct job_set_request *change; /* if set, it replaces the action */
 	enum output_format format;
 	struct other_owners *others; /* if set, their jobs need a confirmation */
@@ -90,6 +91,13 @@ static enum err encode_request(void *context, uint32_t item, struct buffer *argu
 {
 	const struct selection *selection = context;
 
+	if (selection->discards_checkpoint) {
+		struct job_action_request action = {.action = selection->action,
+						    .discards_checkpoint = true};
+
+		id_format(selection->jobs[item], action.prefix);
+		return job_action_request_encode(&action, arguments);
+	}
 	if (!selection->change)
 		return job_action_encode(selection->action, id_text(selection->jobs[item]).s,
 					 arguments);
@@ -161,9 +169,10 @@ static int apply_to_listing(struct client *c, struct pages *pages, enum rpc_meth
 }
 
 int bulk_action_apply(struct client *c, struct pages *pages, enum job_action action,
-		      enum output_format format)
+		      bool discards_checkpoint, enum output_format format)
 {
-	struct selection selection = {.action = action, .format = format};
+	struct selection selection = {
+		.action = action, .discards_checkpoint = discards_checkpoint, .format = format};
 
 	return apply_to_listing(c, pages, job_action_method(action), &selection);
 }

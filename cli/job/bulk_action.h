@@ -9,7 +9,7 @@
 /* Prints the id of each job that was changed, and continues after a refusal. Returns the exit code
  * of the first failure. */
 int bulk_action_apply(struct client *c, struct pages *pages, enum job_action action,
-		      enum output_format format);
+		      bool discards_checkpoint, enum output_format format);
 /* Likewise for cancelling, but first asks on the terminal if that would cancel other owners' jobs. */
 int bulk_action_cancel_asking(struct client *c, struct pages *pages, enum output_format format);
 /* Likewise for a change, whose `prefix` is ignored. */

@@ -15,6 +15,7 @@ struct job_rerun_request {
 	char prefix[JOB_REF_LEN + 1];
 	struct blob_id upload; /* may be empty only if there are limits */
 	struct rerun_limits limits;
+	bool discards_checkpoint; /* as in job_action_request */
 };
 
 static inline bool rpc_is_job_rerun(uint8_t method)

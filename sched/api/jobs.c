@@ -45,7 +45,8 @@ CODEC(job_set_response, FIELD_STR(warning));
 CODEC(job_action_request,
       FIELD_STR(prefix),
       FIELD_ENUM(action, JOB_ACTION_COUNT),
-      FIELD_STR(step));
+      FIELD_STR(step),
+      FIELDS_IF_SET(FIELD_BOOL(discards_checkpoint)));
 
 enum rpc_method job_action_method(enum job_action action)
 {

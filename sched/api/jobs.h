@@ -59,13 +59,14 @@ MUST_USE enum err job_set_response_encode(const struct job_set_response *respons
 					  struct buffer *out);
 MUST_USE enum err job_set_response_decode(struct bytes body, struct job_set_response *out);
 
-/* --- RPC_JOB_ACTION: [prefix, action, step] -> empty or [warning] --- */
+/* --- RPC_JOB_ACTION: [prefix, action, step, discards_checkpoint] -> empty or [warning] --- */
 
 struct job_action_request {
 	char prefix[JOB_REF_LEN + 1];
 	enum job_action action;
 	/* For JOB_ACTION_SKIP: the step's name or number, or empty for the current step. */
 	char step[NAME_MAX_LEN + 1];
+	bool discards_checkpoint; /* if it cannot be stored; for a resume or a retry */
 	bool requeue; /* not encoded: the director holds an RPC_JOB_REQUEUE in this form */
 	struct job_set_request set; /* likewise an RPC_JOB_SET, if it has a prefix */
 };

@@ -185,7 +185,8 @@ static void limit_stored_files(struct sim *s, uint64_t bytes)
 
 static void resume_with_room(struct sim *s, struct id id)
 {
-	struct job_action_request resume = {.action = JOB_ACTION_RESUME};
+	struct job_action_request resume = {.action = JOB_ACTION_RESUME,
+					    .discards_checkpoint = true};
 	struct buffer arguments = BUFFER_INIT(FRAME_MAX);
 	uint32_t crashes_left = CRASHES;
 	struct job job = {0};

@@ -361,7 +361,8 @@ static bool was_stopped_for_checkpoint(const struct job *job)
 
 static void resolve_wait(struct sim *s, struct host *director, const struct job *job)
 {
-	struct job_action_request resume = {.action = JOB_ACTION_RESUME};
+	struct job_action_request resume = {.action = JOB_ACTION_RESUME,
+					    .discards_checkpoint = true};
 	struct buffer arguments;
 
 	buffer_init(&arguments, FRAME_MAX);

@@ -266,7 +266,9 @@ const struct api_operation api_job_wait = {
 
 static void apply_action(struct api_call *call)
 {
-	struct job_action_request request = {.action = (enum job_action)call->operation->action};
+	struct job_action_request request = {.action = (enum job_action)call->operation->action,
+					     .discards_checkpoint =
+						     value_bool(call->input, "discard_checkpoint")};
 
 	value_copy(call->input, "step", request.step, sizeof(request.step));
 	if (jobs_read_reference(call, request.prefix))
@@ -323,10 +325,15 @@ const struct api_operation api_job_stop = {
 	.repeatable = true,
 };
 
+static API_SCHEMA(continue_schema, NULL, NULL,
+		  FIELD("discard_checkpoint", BOOL,
+			"Go on even if the latest checkpoint cannot be stored"));
+
 const struct api_operation api_job_resume = {
 	ACTION(RESUME),
 	.id = "resumeJob",
 	.summary = "Resume a stopped job",
+	.query = &continue_schema,
 };
 
 const struct api_operation api_job_abort = {
@@ -340,6 +347,7 @@ const struct api_operation api_job_retry = {
 	ACTION(RETRY),
 	.id = "retryJob",
 	.summary = "Run a failed or aborted job again",
+	.query = &continue_schema,
 };
 
 static API_SCHEMA(skip_schema, "SkipRequest", NULL,

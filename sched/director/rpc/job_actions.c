@@ -384,15 +384,28 @@ static const char *action_warning(const struct director *d, const struct job_vie
 	    job->checkpoint.checked_attempt > 0)
 		return "it starts over, without its checkpoint and earlier result files, because "
 		       "it was cancelled";
-	if (action != JOB_ACTION_RESUME && action != JOB_ACTION_RETRY)
-		return NULL;
-	if (checkpoint_retry_gives_up(d, view->entry, job))
-		return "its latest checkpoint cannot be stored, and is given up";
-	if (array && job->progress.failed > job->progress.cancelled_count)
+	if (action == JOB_ACTION_RETRY && array &&
+	    job->progress.failed > job->progress.cancelled_count)
 		return "some failed elements have left the job history and are not retried, so the "
 		       "array will fail again; to run them, submit it again. A larger "
 		       "history_failed_jobs keeps more";
 	return NULL;
+}
+
+/* Returns NULL, or why the job cannot run again without losing work. */
+static const char *check_checkpoint(const struct director *d, const struct job_view *view,
+				    const struct job_action_request *args)
+{
+	const bool resumes = args->action == JOB_ACTION_RESUME && !job_is_array(&view->job);
+	const bool retries = args->action == JOB_ACTION_RETRY && !is_cancelled_element(&view->job);
+
+	if (!(resumes || retries) || args->discards_checkpoint ||
+	    !checkpoint_retry_gives_up(d, view->entry, &view->job))
+		return NULL;
+	return "its latest checkpoint is damaged, or has no room; `witan why` says which. To go on "
+	       "without it, "
+	       "add --discard-checkpoint to `witan job resume`, `retry` or `rerun`, or "
+	       "discard_checkpoint=true in the API";
 }
 
 static void run_action(struct director *d, struct job_view *view,
@@ -408,6 +421,8 @@ static void run_action(struct director *d, struct job_view *view,
 		reply_ok_with_warning(d, reply, warning);
 		return;
 	}
+	if (!reason)
+		reason = check_checkpoint(d, view, args);
 	if (!reason && args->action == JOB_ACTION_RETRY && refuse_over_limit(d, entry, job, reply))
 		return;
 	if (!reason)
@@ -421,11 +436,13 @@ static void run_action(struct director *d, struct job_view *view,
 }
 
 void job_actions_retry(struct director *d, struct job_entry *entry, struct job *job,
-		       const struct reply_target *reply)
+		       bool discards_checkpoint, const struct reply_target *reply)
 {
 	AUTO_JOB_VIEW view = {.job = *job, .entry = entry};
+	const struct job_action_request retry = {.action = JOB_ACTION_RETRY,
+						 .discards_checkpoint = discards_checkpoint};
 
-	run_action(d, &view, &(struct job_action_request){.action = JOB_ACTION_RETRY}, reply);
+	run_action(d, &view, &retry, reply);
 }
 
 static void run_requeue(struct director *d, struct job_view *view, const struct reply_target *reply)

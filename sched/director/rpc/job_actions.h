@@ -22,4 +22,4 @@ bool job_actions_allow_skip(const struct director *d, const struct job_entry *en
 void rpc_job_actions_run_deferred(struct director *d);
 /* Check and commit a retry of the committed `entry`, whose record is `job`, and respond. */
 void job_actions_retry(struct director *d, struct job_entry *entry, struct job *job,
-		       const struct reply_target *reply);
+		       bool discards_checkpoint, const struct reply_target *reply);

@@ -123,6 +123,6 @@ void rpc_handle_job_rerun(struct director *d, const struct rpc_request *request,
 		if (args.upload.size > 0)
 			steps_replace_upload(d, &job, &args.upload);
 		steps_prepare_resize(d, &job, &earlier, &job.spec);
-		job_actions_retry(d, entry, &job, reply);
+		job_actions_retry(d, entry, &job, args.discards_checkpoint, reply);
 	}
 }
