@@ -6,8 +6,6 @@
 /* Refuses syntax that belongs to a shell, to GNU parallel or to Slurm. Prints any error and returns
  * the exit code. */
 int command_check_syntax(const struct command_line *line);
-/* Remove each backslash that keeps a placeholder from being refused. `words` are copies of the job's. */
-void command_remove_escapes(const struct command_line *line, char **words);
 /* Whether `word` names a local file that the job does not get. */
 bool command_lacks_file(const struct command_line *line, const char *word);
 /* For a command that names such a file; or else for `input_file`, one that a sweep's inputs name, or

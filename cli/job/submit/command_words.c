@@ -1,4 +1,4 @@
-/* Removes escapes, and ties a job with `--env PATH` to the submitter's programs. */
+/* Ties a job with `--env PATH` to the submitter's programs. */
 #include "cli/job/submit/command_words.h"
 
 #include <limits.h>
@@ -8,7 +8,6 @@
 
 #include "cli/base/fail.h"
 #include "cli/base/files.h"
-#include "cli/job/submit/command_checks.h"
 #include "core/base/must.h"
 #include "core/base/text.h"
 #include "sched/job/spec/spec.h"
@@ -81,32 +80,26 @@ static bool have_same_directory(const char *a, const char *b)
 
 int command_words_encode(const struct command_line *line, struct buffer *out)
 {
-	char **storage = must_calloc(GUARD_WORDS + line->job_argc, sizeof(*storage));
-	char **words = storage + GUARD_WORDS;
+	const char **storage = must_calloc(GUARD_WORDS + line->job_argc, sizeof(*storage));
+	const char **words = storage + GUARD_WORDS;
 	char program[PATH_MAX], python[PATH_MAX];
-	char shell[] = "/bin/sh", option[] = "-c", script[] = REQUIRE_PYTHON;
 	const bool has_own_path = line->job_argc > 0 && copies_path(line);
 	uint32_t guard_count = 0;
 
 	for (uint32_t i = 0; i < line->job_argc; i++)
-		words[i] = must_strdup(line->job_argv[i]);
-	command_remove_escapes(line, words);
-	if (has_own_path && find_own_program(words[0], program)) {
-		free(words[0]);
-		words[0] = must_strdup(program);
-	}
+		words[i] = line->job_argv[i];
+	if (has_own_path && find_own_program(words[0], program))
+		words[0] = program;
 	if (has_own_path &&
 	    (find_own_program("python3", python) || find_own_program("python", python)) &&
 	    !have_same_directory(python, words[0])) {
-		memcpy(storage, (char *[]){shell, option, script, python},
+		memcpy(storage, (const char *[]){"/bin/sh", "-c", REQUIRE_PYTHON, python},
 		       GUARD_WORDS * sizeof(*storage));
 		guard_count = GUARD_WORDS;
 	}
-	const char *error = job_command_encode((const char *const *)(words - guard_count),
-					       line->job_argc + guard_count, out);
+	const char *error =
+		job_command_encode(words - guard_count, line->job_argc + guard_count, out);
 
-	for (uint32_t i = 0; i < line->job_argc; i++)
-		free(words[i]);
 	free(storage);
 	return error ? fail(EXIT_USAGE, "%s", error) : EXIT_OK;
 }

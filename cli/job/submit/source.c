@@ -19,6 +19,7 @@
 #include "sched/api/services.h"
 #include "sched/job/file/job_file.h"
 #include "sched/job/file/service.h"
+#include "sched/job/spec/command_mistakes.h"
 
 bool source_from_argument(struct job_source *source, const char *word)
 {
@@ -50,13 +51,21 @@ static int read_text(const struct job_source *source, struct buffer *out)
 	return problem ? fail(EXIT_USAGE, "%s: %s", display_name(source), problem) : EXIT_OK;
 }
 
-static void print_warnings(const struct job_file *file)
+/* A job file that was made from a command has no lines for the user to correct. */
+static int report_mistakes(const struct job_source *source, const struct job_file *file)
 {
+	char advice[COMMAND_MISTAKE_TEXT_MAX];
+
+	if (source->command)
+		return command_check_job(&file->submit.spec, advice)
+			       ? EXIT_OK
+			       : fail(EXIT_USAGE, "%s", advice);
 	for (struct bytes rest = buffer_bytes(&file->warnings); rest.len > 0;) {
 		const struct bytes line = bytes_split(rest, '\n', &rest);
 
 		fail(EXIT_OK, "warning: %.*s", BYTES_ARG(line));
 	}
+	return file->mistake[0] ? fail(EXIT_USAGE, "%s", file->mistake) : EXIT_OK;
 }
 
 static int command_to_job_file(const struct job_source *source, struct buffer *out)
@@ -85,8 +94,9 @@ int source_read_text(const struct job_source *source, struct buffer *out)
 		return code;
 	if (job_file_parse(buffer_bytes(out), &options, &file, error) != OK)
 		return fail(EXIT_USAGE, "%s", error);
-	print_warnings(&file);
-	code = env_list_check(&file.submit.spec);
+	code = report_mistakes(source, &file);
+	if (code == EXIT_OK)
+		code = env_list_check(&file.submit.spec);
 	job_file_fini(&file);
 	return code;
 }
@@ -120,8 +130,10 @@ static int parse_file(const struct job_source *source, bool check, struct buffer
 	options.settings = buffer_bytes(parameters);
 	if (job_file_parse(buffer_bytes(text), &options, file, error) != OK)
 		return fail(EXIT_USAGE, "%s", error);
-	print_warnings(file);
-	return EXIT_OK;
+	code = report_mistakes(source, file);
+	if (code != EXIT_OK)
+		job_file_fini(file);
+	return code;
 }
 
 /* Read the secrets that the job file names. Relative paths start at the job file's directory. */

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "cli/base/fail.h"
 #include "cli/base/files.h"
@@ -134,6 +135,11 @@ int file_rows_read(const char *pattern, bool is_uploaded, struct input_table *ta
 	for (size_t i = 0; i < found.gl_pathc && code == EXIT_OK; i++) {
 		if (file_is_regular(found.gl_pathv[i]))
 			code = add_file(found.gl_pathv[i], is_uploaded, table, upload);
+		else if (access(found.gl_pathv[i], F_OK) != 0)
+			code = fail(EXIT_USAGE,
+				    "--each-file: cannot read %s: %s; repair or delete it, or "
+				    "leave it out of the pattern",
+				    found.gl_pathv[i], strerror(errno));
 		else if (skipped++ == 0)
 			snprintf(first_skipped, sizeof(first_skipped), "%s", found.gl_pathv[i]);
 	}

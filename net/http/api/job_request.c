@@ -11,6 +11,7 @@
 #include "sched/job/arrays/row_files.h"
 #include "sched/job/file/job_file.h"
 #include "sched/job/spec/builder.h"
+#include "sched/job/spec/command_mistakes.h"
 #include "sched/job/spec/variables.h"
 
 #define JOB_ID_PATTERN "^[0-9A-Fa-fn][0-9A-Fa-f.-]*$"
@@ -375,7 +376,8 @@ static bool check_file_secrets(const struct request_reader *r)
 
 static bool read_file(struct request_reader *r, const json_t *input)
 {
-	struct job_file_options options = {.path = "file", .allow_secrets = true};
+	struct job_file_options options = {
+		.path = "file", .allow_secrets = true, .has_lines = value_has(input, "each_line")};
 	char error[JOB_FILE_ERROR_MAX];
 
 	for (const struct api_field *field = spec_fields; field->name; field++)
@@ -393,6 +395,8 @@ static bool read_file(struct request_reader *r, const json_t *input)
 		return api_fail(r->call, 400, "file", "%s", problem);
 	if (job_file_parse(buffer_bytes(&r->file_text), &options, &r->file, error) != OK)
 		return api_fail(r->call, 400, "file", "%s", error);
+	if (r->file.mistake[0])
+		return api_fail(r->call, 400, "file", "%s", r->file.mistake);
 	value_append_lines(r->extras->warnings, buffer_bytes(&r->file.warnings));
 	read_scalars(input, OF_JOB, &r->file.submit.spec); /* only those that override the file */
 	return check_file_secrets(r);
@@ -523,6 +527,43 @@ bool job_request_check_variables(struct api_call *call, const struct job_spec *s
 	return is_accepted;
 }
 
+/* The name of a field that has {line}, or NULL. */
+static const char *find_line_placeholder(const struct job_spec *spec)
+{
+	const struct {
+		const char *field;
+		struct bytes value;
+	} paths[] = {{"directory", bytes_str(spec->directory)},
+		     {"stdout_file", bytes_str(spec->stdout_path)},
+		     {"stderr_file", bytes_str(spec->stderr_path)},
+		     {"download", spec->exec_options.files.download}};
+	struct unpack u;
+
+	for (size_t i = 0; i < sizeof(paths) / sizeof(*paths); i++)
+		if (attribute_has_line_placeholder(paths[i].value, false))
+			return paths[i].field;
+	for (uint32_t left = unpack_init_array(&u, spec->env); left > 0; left--)
+		if (attribute_has_line_placeholder(unpack_text(&u, JOB_TEXT_MAX), true))
+			return "env";
+	return NULL;
+}
+
+/* For a request without a job file, whose parser has its own checks. */
+static bool check_mistakes(struct request_reader *r, const json_t *input,
+			   const struct job_spec *spec)
+{
+	const char *field = value_has(input, "each_line") ? find_line_placeholder(spec) : NULL;
+	char advice[COMMAND_MISTAKE_TEXT_MAX];
+
+	if (field)
+		return api_fail(r->call, 400, field,
+				"{line} is not replaced in `%s`; for a column, use `each_row`",
+				field);
+	return command_check_job(spec, advice) ||
+	       api_fail(r->call, 400, value_has(input, "steps") ? "steps" : "command", "%s",
+			advice);
+}
+
 static bool read_job(struct request_reader *r, const json_t *input)
 {
 	struct job_spec *spec = &r->file.submit.spec;
@@ -544,6 +585,8 @@ static bool read_job(struct request_reader *r, const json_t *input)
 
 	if (error)
 		return api_fail(r->call, 400, NULL, "%s", error);
+	if (!value_has(input, "file") && !check_mistakes(r, input, spec))
+		return false;
 	return job_request_check_variables(r->call, spec, value_has(input, "file") ? "file" : "env",
 					   r->extras->warnings);
 }

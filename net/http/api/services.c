@@ -41,8 +41,10 @@ bool services_read_file(struct api_call *call, struct bytes settings, struct buf
 		return true; /* the director reports it, after it has checked the role */
 	call->result = json_array();
 	value_append_lines(call->result, buffer_bytes(&file.warnings));
-	const bool is_accepted =
-		job_request_check_variables(call, &file.submit.spec, "file", call->result);
+	const bool is_accepted = file.mistake[0]
+					 ? api_fail(call, 400, "file", "%s", file.mistake)
+					 : job_request_check_variables(call, &file.submit.spec,
+								       "file", call->result);
 
 	job_file_fini(&file);
 	return is_accepted;

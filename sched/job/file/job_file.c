@@ -169,7 +169,7 @@ enum err job_file_parse(struct bytes text, const struct job_file_options *option
 			struct job_file *out, char error[JOB_FILE_ERROR_MAX])
 {
 	struct job_file_parser parser = {
-		.options = options, .out = out, .error = error, .ini.line = 1};
+		.options = options, .out = out, .error = error, .text = text, .ini.line = 1};
 
 	*out = (struct job_file){0};
 	job_builder_init(&out->builder, &out->submit.spec);

@@ -42,8 +42,11 @@ struct job_file {
 	char each_line[4096];  /* a path that the submitting client reads, or "" */
 	char each_row[4096];   /* likewise */
 	struct buffer each;    /* NUL-terminated NAME=A,B,... lists */
-	/* Lines of the form `FILE:LINE: message`, for values that may not mean what was intended. */
+	/* Lines of the form `FILE:LINE: message`, for values that do no harm, but may surprise. */
 	struct buffer warnings;
+	/* Such a message for the first value that does not mean what was probably intended, or "". Clients
+	 * refuse the file. The director does not, so that stored services go on working. */
+	char mistake[JOB_FILE_ERROR_MAX];
 };
 
 struct job_file_options {
@@ -51,6 +54,7 @@ struct job_file_options {
 	struct bytes settings; /* encoded array of `name=value`; may be empty */
 	const char *env;       /* an extra `NAME=value`, or NULL */
 	bool validate_only;    /* use placeholders for unset required parameters */
+	bool has_lines;        /* the caller will add them, even if the file has no each_line */
 	bool stores_uploads;   /* the caller will add `upload_id` before it stores the text */
 	/* The caller can read local files, such as secrets. Otherwise the cluster stores this file,
 	 * so it has lower limits (job_attribute.stored_max). */

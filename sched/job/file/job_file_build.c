@@ -69,6 +69,7 @@ static enum err build_step(struct job_file_parser *parser, struct step_draft *dr
 		return job_file_error(parser, "on: too long");
 	step.command = buffer_bytes(&command);
 	step.constraints = buffer_bytes(&constraints);
+	job_file_check_words(parser, draft, step.command);
 	job_builder_add_step(&parser->out->builder, &step);
 	return OK;
 }
@@ -103,6 +104,7 @@ static enum err build_only_command(struct job_file_parser *parser)
 	if (err != OK)
 		return err;
 	step.command = buffer_bytes(&command);
+	job_file_check_words(parser, draft, step.command);
 	job_builder_set_command(&parser->out->builder, &step);
 	return OK;
 }
@@ -157,6 +159,7 @@ enum err job_file_build(struct job_file_parser *parser)
 	enum err err = parser->draft_count > 1 ? build_steps(parser) : build_only_command(parser);
 
 	parser->error_line = 0;
+	job_file_check_placeholders(parser);
 	if (err == OK)
 		err = build_environment(parser);
 	if (err == OK)

@@ -16,6 +16,7 @@ struct step_draft {
 	struct string_list constraints;
 	uint32_t header_line, run_line;
 	bool shell, has_shell;
+	bool is_run_as_written;                 /* see job_file_is_as_written() */
 	bool has_attribute[JOB_ATTRIBUTES_MAX]; /* by row of the attribute table */
 };
 
@@ -23,6 +24,7 @@ struct job_file_parser {
 	const struct job_file_options *options;
 	struct job_file *out;
 	char *error;
+	struct bytes text;
 	struct ini_entry ini;
 	enum section_kind section;
 	uint32_t job_line;            /* line of [job]; 0 until seen */
@@ -31,7 +33,10 @@ struct job_file_parser {
 	struct step_draft *drafts;    /* [0] is the job's own command */
 	uint32_t draft_count;
 	struct parameter *parameter;
-	uint32_t default_line;           /* of that parameter's `default` */
+	uint32_t default_line;     /* of that parameter's `default` */
+	uint32_t placeholder_line; /* of the first value with {line}, or 0 */
+	const char *placeholder_key;
+	bool has_env;
 	struct secret_list secret_names; /* without values */
 	const char *key;                 /* the current key */
 	struct buffer value;             /* the current value, expanded and NUL-terminated */
@@ -55,8 +60,15 @@ enum err job_file_build(struct job_file_parser *parser);
 /* Add a warning about `key` on `line`. It is dropped if there are too many. */
 void job_file_warn(struct job_file_parser *parser, uint32_t line, const char *key,
 		   const char *problem);
-/* Warn if `text`, the current key's value with its quotes, probably means something else. A literal
+/* Whether the current key is below the comment `# as written`, which turns off the checks of its value. */
+bool job_file_is_as_written(const struct job_file_parser *parser);
+/* Check whether `text`, the current key's value with its quotes, probably means something else. A literal
  * value keeps its quotes and any comment. */
 void job_file_check_value(struct job_file_parser *parser, struct bytes text, bool is_literal);
 void job_file_check_command(struct job_file_parser *parser, const struct step_draft *draft);
+/* For the encoded `command` of `draft`. */
+void job_file_check_words(struct job_file_parser *parser, const struct step_draft *draft,
+			  struct bytes command);
+/* Call it once all keys are read. */
+void job_file_check_placeholders(struct job_file_parser *parser);
 void job_file_check_step_names(struct job_file_parser *parser);

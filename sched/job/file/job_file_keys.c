@@ -271,8 +271,10 @@ static enum err parse_run(struct job_file_parser *parser, const char *value)
 	if ((draft->run_line && buffer_append(&draft->run, BYTES("\n")) != OK) ||
 	    buffer_append(&draft->run, bytes_str(value)) != OK)
 		return job_file_error(parser, "run: longer than %u KiB", JOB_SIZE_MAX >> 10);
-	if (!draft->run_line)
+	if (!draft->run_line) {
 		draft->run_line = parser->ini.line;
+		draft->is_run_as_written = job_file_is_as_written(parser);
+	}
 	return OK;
 }
 
@@ -304,12 +306,18 @@ static enum err parse_parameter_text(struct job_file_parser *parser, const char 
 	return OK;
 }
 
+static enum err parse_env(struct job_file_parser *parser, const char *value)
+{
+	parser->has_env = true;
+	return job_file_add_env(parser, value);
+}
+
 static const struct key own_keys[] = {
 	{"key", IN_JOB, .parse = parse_key, .quoting = QUOTING_WARN},
 	{"each_line", IN_JOB, .parse = parse_each},
 	{"each_row", IN_JOB, .parse = parse_each},
 	{"each", IN_JOB, .parse = parse_each, .repeatable = true},
-	{"env", IN_JOB, .parse = job_file_add_env, .quoting = QUOTING_WARN, .repeatable = true},
+	{"env", IN_JOB, .parse = parse_env, .quoting = QUOTING_WARN, .repeatable = true},
 	{"gpus", IN_JOB, .parse = parse_gpus}, /* here, it is suggested before `cpu` */
 	{"upload", IN_JOB, .parse = parse_upload, .repeatable = true},
 	{"upload_id", IN_JOB, .parse = parse_upload_id, .quoting = QUOTING_KEEP},

@@ -1,5 +1,6 @@
 /* Finds job-file values that are valid, but probably mean something other than their author
- * intended. Their meaning cannot change, because stored services depend on it.
+ * intended. Their meaning cannot change, because stored services depend on it. For the same reason, the
+ * way to say that a value is intended is a comment, which every release skips.
  *
  * The checks read a value as it is written, before parameters are expanded. Each returns a message
  * or NULL. No message repeats the value, which may be a password. */
@@ -12,8 +13,10 @@
 #include "core/base/text_value.h"
 #include "core/config/selector.h"
 #include "sched/job/file/job_file_internal.h"
+#include "sched/job/spec/command_mistakes.h"
 
-#define BLANKS " \t"
+#define BLANKS     " \t"
+#define AS_WRITTEN "as written"
 
 void job_file_warn(struct job_file_parser *parser, uint32_t line, const char *key,
 		   const char *problem)
@@ -26,6 +29,39 @@ void job_file_warn(struct job_file_parser *parser, uint32_t line, const char *ke
 	(void)snprintf(text, JOB_FILE_ERROR_MAX, "%.200s:%u: %s: %s\n", parser->options->path, line,
 		       key, problem);
 	warnings->len += strlen(text);
+}
+
+static void report_mistake(struct job_file_parser *parser, uint32_t line, const char *key,
+			   const char *problem)
+{
+	if (parser->out->mistake[0])
+		return;
+	(void)snprintf(parser->out->mistake, JOB_FILE_ERROR_MAX,
+		       "%.120s:%u: %.40s: %.270s. If it is right, put the line `# " AS_WRITTEN
+		       "` above it",
+		       parser->options->path, line, key, problem);
+}
+
+/* The line of `text` that ends at `end`, without that byte. */
+static struct bytes line_ending_at(struct bytes text, const uint8_t *end)
+{
+	const uint8_t *newline = memrchr(text.data, '\n', (size_t)(end - text.data));
+	const uint8_t *start = newline ? newline + 1 : text.data;
+
+	return bytes_of(start, (size_t)(end - start));
+}
+
+bool job_file_is_as_written(const struct job_file_parser *parser)
+{
+	const uint8_t *start = line_ending_at(parser->text, parser->ini.name.data).data;
+
+	if (start == parser->text.data)
+		return false;
+	struct bytes above = text_trim(line_ending_at(parser->text, start - 1));
+
+	if (!bytes_strip_prefix(&above, BYTES("#")) && !bytes_strip_prefix(&above, BYTES(";")))
+		return false;
+	return bytes_equal(text_trim(above), BYTES(AS_WRITTEN));
 }
 
 /* --- scanning --- */
@@ -234,21 +270,19 @@ static const char *check_array(struct bytes text)
 {
 	uint32_t index;
 
-	if (parse_count(text_unquote(text), &index) && index > 1)
+	if (indexes_look_like_count(text_unquote(text), &index))
 		return "a single number is one index, not a count; write 1-N for N elements, or "
 		       "N-N for that one";
 	return NULL;
 }
 
-static const char *check_kill_after(struct bytes text)
+static bool is_zero_duration(struct bytes text)
 {
 	char duration[32];
 	uint64_t us;
 
-	if (bytes_to_string(text_unquote(text), duration, sizeof(duration)) &&
-	    text_to_duration(duration, &us) == OK && us == 0)
-		return "0 means the cluster's kill_after_s; write 1ms to kill at once";
-	return NULL;
+	return bytes_to_string(text_unquote(text), duration, sizeof(duration)) &&
+	       text_to_duration(duration, &us) == OK && us == 0;
 }
 
 static const char *check_default(struct bytes text)
@@ -270,7 +304,6 @@ static const struct {
 	{"checkpoint", check_checkpoint},
 	{"entrypoint", check_entrypoint},
 	{"array", check_array},
-	{"kill_after", check_kill_after},
 	{"default", check_default},
 };
 
@@ -284,6 +317,16 @@ static const char *check_for_key(const char *key, struct bytes text)
 
 void job_file_check_value(struct job_file_parser *parser, struct bytes text, bool is_literal)
 {
+	if (job_file_is_as_written(parser))
+		return;
+	if (strcmp(parser->key, "kill_after") == 0 && is_zero_duration(text))
+		job_file_warn(parser, parser->ini.line, parser->key,
+			      "0 means the cluster's kill_after_s; write 1ms to kill at once");
+	if (!parser->placeholder_line && parser->section != SECTION_PARAMETER &&
+	    attribute_has_line_placeholder(text, strcmp(parser->key, "env") == 0)) {
+		parser->placeholder_line = parser->ini.line;
+		parser->placeholder_key = parser->key;
+	}
 	const char *problem = is_literal ? check_literal(text) : NULL;
 
 	if (!problem)
@@ -293,7 +336,19 @@ void job_file_check_value(struct job_file_parser *parser, struct bytes text, boo
 	if (!problem)
 		problem = check_tilde(text_unquote(text));
 	if (problem)
-		job_file_warn(parser, parser->ini.line, parser->key, problem);
+		report_mistake(parser, parser->ini.line, parser->key, problem);
+}
+
+static bool has_lines(const struct job_file_parser *parser)
+{
+	return parser->options->has_lines || parser->out->each_line[0];
+}
+
+void job_file_check_placeholders(struct job_file_parser *parser)
+{
+	if (parser->placeholder_line && has_lines(parser))
+		report_mistake(parser, parser->placeholder_line, parser->placeholder_key,
+			       "{line} is not replaced; for a column, use each_row");
 }
 
 /* --- commands and steps --- */
@@ -321,8 +376,26 @@ void job_file_check_command(struct job_file_parser *parser, const struct step_dr
 	const char *problem =
 		check_command(bytes_before(buffer_bytes(&draft->run), '\n'), draft->shell);
 
-	if (problem)
-		job_file_warn(parser, draft->run_line, "run", problem);
+	if (problem && !draft->is_run_as_written)
+		report_mistake(parser, draft->run_line, "run", problem);
+}
+
+void job_file_check_words(struct job_file_parser *parser, const struct step_draft *draft,
+			  struct bytes command)
+{
+	const struct job_file *file = parser->out;
+	const bool has_columns = file->each_row[0] || file->each.len > 0;
+	const struct command_facts facts = {
+		.is_plain_array =
+			!has_columns && (has_lines(parser) || file->submit.spec.array.step > 0),
+		.has_lines = has_lines(parser),
+		.has_image = file->submit.spec.exec_options.image.reference[0] != '\0',
+		.has_variables = parser->has_env || file->parameters.count > 0,
+		.words_are_parsed = true};
+	char advice[COMMAND_MISTAKE_TEXT_MAX];
+
+	if (!draft->is_run_as_written && !command_check(command, &facts, advice))
+		report_mistake(parser, draft->run_line, "run", advice);
 }
 
 void job_file_check_step_names(struct job_file_parser *parser)

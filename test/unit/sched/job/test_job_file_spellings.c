@@ -38,13 +38,14 @@ static void typed_values_lose_quotes_and_comments(void **state)
 	assert_string_equal(file.submit.spec.directory, "/srv/a #1");
 	assert_true(contains(file.submit.spec.env, "dry=yes"));
 	assert_int_equal(file.warnings.len, 0);
+	assert_string_equal(file.mistake, "");
 	job_file_fini(&file);
 	parse("[job]\ntimeout = 0.5ms\nrun = true\n", &file);
 	assert_int_equal(file.submit.spec.timeout_ms, 1);
 	job_file_fini(&file);
 }
 
-static void ambiguous_env_keeps_its_value_and_warns(void **state)
+static void ambiguous_env_keeps_its_value_and_is_a_mistake(void **state)
 {
 	static const char *const values[] = {"A=prod ; live", "A=prod # live", "A=\"prod\"",
 					     "\"A=prod\"",    "A = prod",      "export A=prod"};
@@ -54,12 +55,11 @@ static void ambiguous_env_keeps_its_value_and_warns(void **state)
 	(void)state;
 	for (size_t i = 0; i < sizeof(values) / sizeof(*values); i++) {
 		(void)snprintf(text, sizeof(text),
-			       "[job]\nenv = %s\nenv = B=#fff;x y\nrun = true\n", values[i]);
+			       "[job]\nenv = B=#fff;x y\nenv = %s\nrun = true\n", values[i]);
 		parse(text, &file);
 		assert_true(contains(file.submit.spec.env, values[i]));
-		assert_true(contains(buffer_bytes(&file.warnings), "a.job:2: env: "));
-		assert_false(contains(buffer_bytes(&file.warnings), "a.job:3"));
-		assert_false(contains(buffer_bytes(&file.warnings), "prod"));
+		assert_non_null(strstr(file.mistake, "a.job:3: env: "));
+		assert_null(strstr(file.mistake, "prod"));
 		job_file_fini(&file);
 	}
 }
@@ -133,7 +133,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(typed_values_lose_quotes_and_comments),
 		cmocka_unit_test(job_shell_that_a_step_ignores_is_reported),
-		cmocka_unit_test(ambiguous_env_keeps_its_value_and_warns),
+		cmocka_unit_test(ambiguous_env_keeps_its_value_and_is_a_mistake),
 		cmocka_unit_test(empty_command_is_reported),
 		cmocka_unit_test(weekday_ranges_may_end_on_sunday),
 		cmocka_unit_test(unknown_choice_lists_every_choice),

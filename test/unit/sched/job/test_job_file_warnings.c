@@ -1,4 +1,4 @@
-/* Job-file values that probably mean something else get one warning, and keep their meaning. */
+/* Job-file values that probably mean something else are reported, and keep their meaning. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -34,7 +34,7 @@ static void parse(const char *lines, struct job_file *file)
 		fail_msg("%s: %s", lines, error);
 }
 
-static void doubtful_values_get_one_warning(void **state)
+static void doubtful_values_are_mistakes_unless_marked(void **state)
 {
 	static const char *const cases[][2] = {
 		{"run = \"echo hi\"", "2: run: the quotes make the whole line"},
@@ -67,27 +67,57 @@ static void doubtful_values_get_one_warning(void **state)
 		{"on = a=1, b>=2", "2: on: a label is compared only"},
 		{"on = zone=a|b", "2: on: a label is compared only"},
 		{"array = 10", "2: array: a single number is one index"},
-		{"kill_after = 0s", "2: kill_after: 0 means"},
+		{"array = 10%2", "2: array: a single number is one index"},
+		{"run = cd src\nname = a", "2: run: `cd` is a shell's command"},
+		{"run = echo {line}\neach_line = f", "2: run: `{line}` has a placeholder"},
+		{"shell = yes\nrun = cat %a.txt\narray = 1-2",
+		 "3: run: `cat %a.txt` has a placeholder"},
+		{"each_line = f\n[step a]\nrun = echo {}", "4: run: `{}` has a placeholder"},
+		{"download = {line}.out\neach_line = f\nrun = true",
+		 "2: download: {line} is not replaced"},
 		{"run = true\n[parameter p]\ndefault = v${version}",
 		 "4: default: parameters are not"},
-		{"[step 2]\nrun = true\n[step b]\nrun = true",
-		 "2: step: this name is also the number"},
 	};
 	struct job_file file;
-	struct bytes others;
+	char marked[200];
 
 	(void)state;
 	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
-		parse(cases[i][0], &file);
-		const struct bytes first = bytes_split(buffer_bytes(&file.warnings), '\n', &others);
+		const char *line = cases[i][0];
 
-		if (!contains(first, cases[i][1]) || others.len > 0)
-			fail_msg("%s: %.*s", cases[i][0], BYTES_ARG(buffer_bytes(&file.warnings)));
+		parse(cases[i][0], &file);
+		if (!strstr(file.mistake, cases[i][1]) || file.warnings.len > 0)
+			fail_msg("%s: %s", cases[i][0], file.mistake);
+		job_file_fini(&file);
+
+		for (char number = '2'; number < cases[i][1][0]; number++)
+			line = strchr(line, '\n') + 1;
+		snprintf(marked, sizeof(marked), "%.*s  # as written\n  %s%s",
+			 (int)(line - cases[i][0]), cases[i][0], line,
+			 strchr(cases[i][0], '\n') ? "" : "\nimage = debian");
+		parse(marked, &file);
+		assert_string_equal(file.mistake, "");
 		job_file_fini(&file);
 	}
+	parse("# as written\nenv = A=~/a\nenv = B=~/b\nrun = true", &file);
+	assert_non_null(strstr(file.mistake, "4: env: "));
+	job_file_fini(&file);
 }
 
-/* These include what each warning advises. */
+static void harmless_surprises_get_a_warning(void **state)
+{
+	struct job_file file;
+
+	(void)state;
+	parse("kill_after = 0s\n[step 2]\nrun = true\n[step b]\nrun = true", &file);
+	assert_true(contains(buffer_bytes(&file.warnings), "2: kill_after: 0 means"));
+	assert_true(
+		contains(buffer_bytes(&file.warnings), "3: step: this name is also the number"));
+	assert_string_equal(file.mistake, "");
+	job_file_fini(&file);
+}
+
+/* These include what each message advises. */
 static void intended_values_get_none(void **state)
 {
 	static const char *const cases[] = {
@@ -110,6 +140,8 @@ static void intended_values_get_none(void **state)
 		"on = a = \"1\", b!=two words",
 		"array = 10-10",
 		"array = 1",
+		"run = echo a '|' b {line} {}\nname = {line}",
+		"run = echo \\{line} \\{}\nshell = yes\neach_line = f",
 		"kill_after = 1ms",
 		"[step 1]\nrun = true\n[step 2024]\nrun = true",
 	};
@@ -118,13 +150,14 @@ static void intended_values_get_none(void **state)
 	(void)state;
 	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
 		parse(cases[i], &file);
-		if (file.warnings.len > 0)
-			fail_msg("%s: %.*s", cases[i], BYTES_ARG(buffer_bytes(&file.warnings)));
+		if (file.warnings.len > 0 || file.mistake[0])
+			fail_msg("%s: %s%.*s", cases[i], file.mistake,
+				 BYTES_ARG(buffer_bytes(&file.warnings)));
 		job_file_fini(&file);
 	}
 }
 
-static void warned_values_keep_their_meaning(void **state)
+static void mistaken_values_keep_their_meaning(void **state)
 {
 	struct job_file file;
 
@@ -148,7 +181,7 @@ static void no_text_attribute_takes_a_variable_in_silence(void **state)
 		snprintf(line, sizeof(line), "%s = /home/$USER", job_attribute_key(a));
 		if (try_parse(line, &file, error) != OK)
 			continue;
-		assert_true(contains(buffer_bytes(&file.warnings), "`$NAME` is not replaced"));
+		assert_true(contains(bytes_str(file.mistake), "`$NAME` is not replaced"));
 		accepted++;
 		job_file_fini(&file);
 	}
@@ -158,9 +191,10 @@ static void no_text_attribute_takes_a_variable_in_silence(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(doubtful_values_get_one_warning),
+		cmocka_unit_test(doubtful_values_are_mistakes_unless_marked),
+		cmocka_unit_test(harmless_surprises_get_a_warning),
 		cmocka_unit_test(intended_values_get_none),
-		cmocka_unit_test(warned_values_keep_their_meaning),
+		cmocka_unit_test(mistaken_values_keep_their_meaning),
 		cmocka_unit_test(no_text_attribute_takes_a_variable_in_silence),
 	};
 
