@@ -88,12 +88,17 @@ struct checkpoint_text checkpoint_reason(const struct job_checkpoint *checkpoint
 struct checkpoint_text checkpoint_remedy(const struct job *job)
 {
 	struct checkpoint_text text;
+	const char *action = job->state == JOB_STOPPED ? "resume" : "retry";
 
-	snprintf(
-		text.s, sizeof(text.s), "`witan job %s %s` %s",
-		job->state == JOB_STOPPED ? "resume" : "retry", id_text(job->id).s,
-		lacked_room(&job->checkpoint)
-			? "continues it, but starts it over if the checkpoint still exceeds a limit"
-			: "starts it over, without its work so far");
+	if (lacked_room(&job->checkpoint))
+		snprintf(text.s, sizeof(text.s),
+			 "`witan job %s %s` continues it if there is room; --discard-checkpoint "
+			 "starts it over",
+			 action, id_text(job->id).s);
+	else
+		snprintf(text.s, sizeof(text.s),
+			 "`witan job %s %s --discard-checkpoint` starts it over, without its work "
+			 "so far",
+			 action, id_text(job->id).s);
 	return text;
 }

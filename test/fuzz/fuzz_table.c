@@ -23,7 +23,9 @@ static void check_rows(struct input_table *table)
 	struct columns values;
 	uint32_t count = 0;
 
-	if (!input_table_attach(table, &spec)) { /* the table lacks a column of the command */
+	/* The table lacks a column of the command, or has a doubtful value. */
+	if (!input_table_attach(table, &spec)) {
+		buffer_clear(&table->doubts);
 		buffer_clear(&command);
 		must_ok(string_array_encode((const char *const[]){"true"}, 1, &command));
 		spec = (struct job_spec){.command = buffer_bytes(&command)};
