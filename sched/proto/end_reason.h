@@ -49,6 +49,9 @@ enum end_reason {
 	/* Only of a job, whose commands have succeeded; see sched/job/output_verdict.h. */
 	END_REASON_MISSING_OUTPUT,
 
+	/* Decided by the keeper: memory or a disk ran out, but not through this job alone. */
+	END_REASON_SHORTAGE,
+
 	END_REASON_COUNT,
 };
 

@@ -28,7 +28,8 @@ CODEC_CHECKED(keeper_status, check_type,
 	      FIELD_U64(launcher_disk.filler.bytes),
 	      FIELD_U64(launcher_disk.filler.inodes),
 	      FIELD_STR(exposed_file),
-	      FIELD_ID(stuck_job));
+	      FIELD_ID(stuck_job),
+	      FIELDS_IF_SET(FIELD_BOOL(is_short_of_memory)));
 
 static bool fillers_equal(const struct disk_filler *a, const struct disk_filler *b)
 {
@@ -39,7 +40,7 @@ static bool fillers_equal(const struct disk_filler *a, const struct disk_filler 
 bool keeper_status_equal(const struct keeper_status *a, const struct keeper_status *b)
 {
 	return a->type == b->type && id_equal(a->stuck_job, b->stuck_job) &&
-	       a->measurement == b->measurement &&
+	       a->is_short_of_memory == b->is_short_of_memory && a->measurement == b->measurement &&
 	       a->launcher_disk.free_bytes == b->launcher_disk.free_bytes &&
 	       a->launcher_disk.total_bytes == b->launcher_disk.total_bytes &&
 	       a->launcher_disk.free_inodes == b->launcher_disk.free_inodes &&

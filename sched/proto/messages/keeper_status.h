@@ -31,6 +31,7 @@ struct keeper_status {
 	char exposed_file[128];
 	struct id
 		stuck_job; /* it has ended, but a process of it has outlived SIGKILL; or id_none */
+	bool is_short_of_memory; /* it has run out, and stopping a job is not about to end that */
 };
 
 MUST_USE enum err keeper_status_encode(const struct keeper_status *message, struct buffer *out);
