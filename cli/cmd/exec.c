@@ -401,6 +401,15 @@ static int follow_tasks(struct exec *exec)
 	return exec->cancelled ? EXIT_INTERRUPTED : failed ? EXIT_ERROR : EXIT_OK;
 }
 
+/* One that has run, and has failed by itself. */
+static bool has_failed_command(const struct exec *exec)
+{
+	for (uint32_t i = 0; i < exec->task_count; i++)
+		if (exec->results[i].code != 0 && !exec->results[i].reason[0])
+			return true;
+	return false;
+}
+
 static int run_exec(struct command_context *ctx)
 {
 	struct exec exec = {.client = ctx->client, .format = ctx->format};
@@ -417,7 +426,7 @@ static int run_exec(struct command_context *ctx)
 		exec.started_ms = monotonic_ms();
 		exec.submission.spec.input = standard_input_for_job(ctx->line, id_none);
 		code = follow_tasks(&exec);
-		if (code == EXIT_ERROR && exec.submission.spec.input.is_withheld)
+		if (exec.submission.spec.input.is_withheld && has_failed_command(&exec))
 			standard_input_advise();
 	}
 	for (uint32_t i = 0; i < exec.task_count; i++)
