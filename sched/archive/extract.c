@@ -92,8 +92,8 @@ static bool extract(struct extractor *e)
 	const bool is_upload = e->source.tar.formats == TAR_ANY_FORMAT_OR_GZIP;
 
 	if (ok && is_upload && tar_reader_lacks_end_blocks(e->reader))
-		report("warning: the uploaded tar archive has no end marker; if it was cut, files "
-		       "are missing");
+		ok = report("the uploaded tar archive has no end marker, so it may have been cut; "
+			    "create it again, and let its writer finish");
 	workdir_writer_fini(&e->workdir);
 	tar_reader_close(e->reader);
 	return ok;

@@ -14,7 +14,7 @@
 #include "core/base/gpu_list.h"
 #include "core/base/must.h"
 #include "core/base/text_value.h"
-#include "sched/os/end_mark.h"
+#include "sched/os/supervisor_status.h"
 #include "sched/report/report.h"
 
 #define CDI_FILES         "{/var/run/cdi,/etc/cdi}/*.{json,yaml}"
@@ -212,7 +212,7 @@ bool cdi_add_gpus(struct binds *binds)
 			    "the job brings its own, "
 			    "add --env NVIDIA_VISIBLE_DEVICES=void");
 	if (!ok)
-		end_mark_set(STDOUT_FILENO, END_MARK_SETUP_FAILED);
+		supervisor_status_set_fault(START_FAULT_SETUP);
 	if (found)
 		extend_library_path();
 	return ok;

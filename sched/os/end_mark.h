@@ -18,10 +18,6 @@ static const mode_t end_mark_of_fault[] = {[START_FAULT_DAMAGED_FILES] = S_IXGRP
 static const mode_t end_mark_of_packing[] = {
 	[PACKING_DUE] = S_IXUSR, [PACKING_FAILED] = S_ISUID, [PACKING_DONE] = END_MARKS_OF_PACKING};
 
-/* For sched/image/cdi.c. */
-#define END_MARK_SETUP_FAILED  START_FAULT_SETUP
-#define end_mark_set(fd, mark) supervisor_status_set_fault(mark)
-
 static inline void end_marks_change(mode_t cleared, mode_t set)
 {
 	struct stat st;

@@ -147,7 +147,7 @@ static bool is_written_by_job(const struct command_line *line, const char *path)
 		const struct option_use *use = &line->options[i];
 		const char *name = use->option->name;
 
-		if ((!strcmp(name, "--download") || !strcmp(name, "--checkpoint")) &&
+		if ((text_has_prefix(name, "--download") || !strcmp(name, "--checkpoint")) &&
 		    fnmatch(use->value, path, FNM_LEADING_DIR) == 0)
 			return true;
 	}

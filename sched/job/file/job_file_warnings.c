@@ -298,6 +298,7 @@ static const struct {
 	{"on", check_constraints},
 	{"upload", check_repeatable_path},
 	{"download", check_repeatable_path},
+	{"download_optional", check_repeatable_path},
 	{"input", check_repeatable_path},
 	{"mount", check_repeatable_path},
 	{"secret", check_repeatable_path},

@@ -203,7 +203,7 @@ const struct job_attribute job_attributes[] = {
 	/* Its extension also holds the upload and standard input. */
 	{.name = "download", JOB(exec_options.files), .type = ATTRIBUTE_FILES,
 	 ITEMS(PARSER_DOWNLOAD), EXTENSION(19)},
-	{.name = "download_optional", ITEMS(PARSER_DOWNLOAD_OPTIONAL), .api = ""},
+	{.name = "download_optional", ITEMS(PARSER_DOWNLOAD_OPTIONAL)},
 	{.name = "optional_downloads", JOB(optional_downloads), NUMBER(COUNT, 0, DOWNLOAD_TEXT_MAX),
 	 EXTENSION(20), .since = SCHEMA_OUTPUT_VERDICT,
 	 .flag = "", .key = "", .api = "", .audience = SHOWN_TO_NOBODY},
