@@ -15,7 +15,7 @@
 #include "cli/job/sweep/file_rows.h"
 #include "cli/job/sweep/named_files.h"
 #include "cli/job/sweep/results_index.h"
-#include "cli/job/sweep/sweep_rows.h"
+#include "cli/job/sweep/sweep_plan.h"
 #include "core/base/bytes_ops.h"
 #include "core/os/fd.h"
 #include "sched/job/arrays/row.h"
@@ -52,6 +52,13 @@ static void append_number(struct buffer *out, uint64_t number)
 
 	put_u64(encoded, number);
 	buffer_must_append(out, bytes_of(encoded, sizeof(encoded)));
+}
+
+void sweep_read_columns(const struct line_file *inputs, struct columns *out)
+{
+	columns_read(buffer_bytes(&inputs->columns), out);
+	if (out->count == 0 && inputs->lines.count > 0)
+		out->names[out->count++] = BYTES("line");
 }
 
 typedef void row_visitor(void *context, const struct columns *row);

@@ -4,6 +4,7 @@
 
 #include "cli/job/submit/submission.h"
 #include "cli/job/sweep/result_origin.h"
+#include "sched/job/arrays/columns.h"
 
 /* Starts zeroed. */
 struct sweep_inputs {
@@ -14,6 +15,8 @@ struct sweep_inputs {
 	struct buffer own, named, file_times;
 };
 
+/* They borrow from `inputs`. */
+void sweep_read_columns(const struct line_file *inputs, struct columns *out);
 /* `range` has the selected rows. Only entries without `shared` need the file times.
  * `known_outputs` is NULL before the first run of the command (named_files.h). */
 int sweep_inputs_read(const struct command_line *line, const struct submission *submission,

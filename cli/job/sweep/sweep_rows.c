@@ -55,13 +55,6 @@ uint64_t sweep_hash_settings(const struct job_spec *spec)
 
 /* --- Columns --- */
 
-void sweep_read_columns(const struct line_file *inputs, struct columns *out)
-{
-	columns_read(buffer_bytes(&inputs->columns), out);
-	if (out->count == 0 && inputs->lines.count > 0)
-		out->names[out->count++] = BYTES("line");
-}
-
 /* A tab ends each encoded value. */
 static void append_reordered(struct buffer *text, struct bytes line, const uint32_t *order,
 			     uint32_t count)

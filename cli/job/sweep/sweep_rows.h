@@ -19,8 +19,6 @@ struct sweep_rows {
 uint64_t sweep_hash_command(const struct job_spec *spec);
 uint64_t sweep_hash_settings(const struct job_spec *spec);
 
-/* They borrow from `inputs`. */
-void sweep_read_columns(const struct line_file *inputs, struct columns *out);
 /* Put the columns of a table into this order: order[i] is the old position of the new column i. */
 int sweep_reorder_columns(struct submission *submission, const uint32_t *order);
 /* `named_by` is a column or "". Call sweep_rows_fini() in either case. */
