@@ -21,20 +21,19 @@ void keeper_report_command_end(struct keeper *k, int32_t pid, struct outbox *out
 }
 
 /* Under cgroup v1 a script can outlive the kill of its program, and exit with 0. */
-static void record_oom_kill(struct slot *slot, bool is_short_of_memory)
+static void record_memory_kill(struct slot *slot, const struct event *event)
 {
-	if (!is_short_of_memory) {
-		slot->result.end_reason = END_REASON_OUT_OF_MEMORY;
-		snprintf(slot->reason, sizeof(slot->reason), END_TEXT_OUT_OF_MEMORY "%s of memory",
-			 text_size(slot->memory_limit).s);
-	} else if (slot->memory_limit == 0) {
+	if (!event->exited.oom_killed) {
+		slot_set_reason_once(slot, END_REASON_SHORTAGE,
+				     "stopped: its worker ran out of memory");
+	} else if (event->exited.is_short_of_memory) {
 		slot_set_reason(slot, END_REASON_OUT_OF_MEMORY,
 				END_TEXT_OUT_OF_MEMORY
 				"its worker's free memory, and had reserved none with --memory");
 	} else {
-		slot_set_reason(slot, END_REASON_OTHER,
-				"killed: its worker ran out of memory, although the job kept "
-				"within its own limit");
+		slot->result.end_reason = END_REASON_OUT_OF_MEMORY;
+		snprintf(slot->reason, sizeof(slot->reason), END_TEXT_OUT_OF_MEMORY "%s of memory",
+			 text_size(slot->memory_limit).s);
 	}
 	if (slot->result.code == 0) {
 		slot->result.signal = SIGKILL;
@@ -92,15 +91,15 @@ void keeper_handle_exited(struct keeper *k, const struct event *event, struct ou
 	slot->result.cpu_us = event->exited.cpu_us;
 	slot->result.peak_memory = event->exited.peak_memory;
 	/* These replace an earlier reason, but not one that lets the job run again. */
-	const bool is_drained_or_lost = end_reason_is_drained(slot->result.end_reason) ||
-					end_reason_is_lost(slot->result.end_reason);
-
+	const bool runs_again = end_reason_is_drained(slot->result.end_reason) ||
+				end_reason_is_lost(slot->result.end_reason) ||
+				slot->result.end_reason == END_REASON_SHORTAGE;
 	const bool has_filled_disk = slot->result.end_reason == END_REASON_FILLED_DISK;
 
-	if (event->exited.output_lost && !is_drained_or_lost && !has_filled_disk)
+	if (event->exited.output_lost && !runs_again && !has_filled_disk)
 		record_output_loss(slot);
-	if (event->exited.oom_killed && !is_drained_or_lost)
-		record_oom_kill(slot, event->exited.is_short_of_memory);
+	if ((event->exited.oom_killed || event->exited.is_short_of_memory) && !runs_again)
+		record_memory_kill(slot, event);
 	if (event->exited.awaits_packer)
 		slot_await_packer(slot);
 	else

@@ -16,6 +16,7 @@
 #include <unistd.h>
 
 #include "core/base/limits.h"
+#include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "core/os/fd.h"
 #include "sched/os/file_owner.h"
@@ -155,18 +156,6 @@ uint64_t cgroup_cpu_us(const char *path)
 	return cgroup_find_value(text, "usage_usec", CGROUP_NO_USAGE);
 }
 
-uint64_t cgroup_memory_in_use(const char *path)
-{
-	char text[1024];
-
-	cgroup_read(path, "memory.stat", text, sizeof(text));
-	const uint64_t shared = cgroup_find_value(text, "shmem", 0);
-	const uint64_t mapped =
-		cgroup_find_value(text, "file_mapped", 0); /* includes mapped shmem */
-
-	return cgroup_find_value(text, "anon", 0) + (shared > mapped ? shared : mapped);
-}
-
 uint64_t cgroup_memory_shared(const char *path)
 {
 	char text[1024];
@@ -177,15 +166,16 @@ uint64_t cgroup_memory_shared(const char *path)
 
 uint64_t cgroup_memory_unreclaimable(const char *path)
 {
-	char text[1024];
+	char text[4096], v2_swap[32];
 
 	cgroup_read(path, "memory.stat", text, sizeof(text));
+	cgroup_read(path, "memory.swap.current", v2_swap, sizeof(v2_swap));
 	const uint64_t v1_anonymous = cgroup_find_value(text, "rss", 0);
-	const uint64_t pages =
-		cgroup_find_value(text, "anon", v1_anonymous) + cgroup_find_value(text, "shmem", 0);
+	const uint64_t swap = cgroup_find_value(text, "swap", strtoull(v2_swap, NULL, 10));
+	const uint64_t also_resident = min_u64(cgroup_find_value(text, "swapcached", 0), swap);
 
-	/* Page tables count too, and v1 does not list them. They take 8 bytes for each 4 KiB. */
-	return pages + pages / 512;
+	return cgroup_find_value(text, "anon", v1_anonymous) + cgroup_find_value(text, "shmem", 0) +
+	       swap - also_resident;
 }
 
 /* Without cgroup.kill: kill members until none is left. The next pass catches concurrent forks. */

@@ -34,9 +34,7 @@ void cgroup_kill(const char *path);
 /* The CPU time of all processes that were ever in a v2 cgroup. Otherwise CGROUP_NO_USAGE. */
 #define CGROUP_NO_USAGE UINT64_MAX
 uint64_t cgroup_cpu_us(const char *path);
-/* What the v2 memory controller charges now, in bytes, without page cache that is not mapped. */
-uint64_t cgroup_memory_in_use(const char *path);
-/* The same without mapped files, which the kernel can evict, and with page tables. Also for v1. */
+/* The anonymous and shared memory that a v1 or v2 controller charges, also in swap, in bytes. */
 uint64_t cgroup_memory_unreclaimable(const char *path);
 /* The part of that in tmpfs and shared segments, which outlasts its processes. */
 uint64_t cgroup_memory_shared(const char *path);

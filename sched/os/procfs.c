@@ -6,15 +6,19 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/fsuid.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "core/base/bytes_ops.h"
 #include "core/base/grow.h"
 #include "core/os/clock.h"
 #include "core/os/fd.h"
+#include "sched/os/file_owner.h"
 
 #define INITIAL_CAPACITY 256u
 #define EXEC_POLL_US     1000u
+#define PF_FORKNOEXEC    0x40u /* in STAT_FLAGS */
 /* With more threads than this to ask for their children, listing all processes is cheaper. */
 #define WALKED_THREADS_MAX 256u
 
@@ -30,7 +34,9 @@ void procfs_read_text(int32_t pid, const char *file, char *out, size_t size)
 enum {
 	STAT_PARENT = 4,
 	STAT_SESSION = 6,
-	STAT_UTIME = 14, /* followed by stime, cutime and cstime */
+	STAT_FLAGS = 9,
+	STAT_FAULTS = 10, /* followed by those of its children */
+	STAT_UTIME = 14,  /* followed by stime, cutime and cstime */
 	STAT_THREADS = 20,
 	STAT_START = 22,
 	STAT_VSIZE = 23,
@@ -69,6 +75,8 @@ bool procfs_read_process(int32_t pid, struct procfs_process *out)
 				       .session = (int32_t)fields[STAT_SESSION],
 				       .thread_count = (uint32_t)fields[STAT_THREADS],
 				       .is_zombie = state == 'Z' && fields[STAT_THREADS] <= 1,
+				       .is_forked = fields[STAT_FLAGS] & PF_FORKNOEXEC,
+				       .fault_count = fields[STAT_FAULTS] + fields[STAT_FAULTS + 1],
 				       .is_active = state == 'R' || state == 'D',
 				       .may_be_stopped = state == 'T' || state == 'Z',
 				       .cpu_us = (ticks[0] + ticks[1] + ticks[2] + ticks[3]) *
@@ -229,26 +237,36 @@ void procfs_spread_marks(struct procfs_snapshot *snapshot)
 	}
 }
 
-uint64_t procfs_private_memory(int32_t pid)
+struct procfs_reader procfs_become_owner(int32_t pid)
 {
-	unsigned long long resident, shared;
-	char text[128];
+	char path[32];
+	struct stat owner;
 
-	procfs_read_text(pid, "statm", text, sizeof(text));
-	if (sscanf(text, "%*u %llu %llu", &resident, &shared) != 2 || resident < shared)
-		return 0;
-	return (resident - shared) * (uint64_t)sysconf(_SC_PAGESIZE);
+	snprintf(path, sizeof(path), "/proc/%d", (int)pid);
+	if (geteuid() != 0 || stat(path, &owner) != 0)
+		return (struct procfs_reader){.uid = (uid_t)-1};
+	return (struct procfs_reader){.gid = (gid_t)setfsgid(owner.st_gid),
+				      .uid = file_owner_set(owner.st_uid)};
 }
 
-uint64_t procfs_proportional_memory(int32_t pid)
+void procfs_restore_reader(struct procfs_reader previous)
 {
-	char text[512];
+	if (previous.uid == (uid_t)-1)
+		return;
+	file_owner_set(previous.uid);
+	setfsgid(previous.gid);
+}
 
-	procfs_read_text(pid, "smaps_rollup", text, sizeof(text));
-	const char *line = strstr(text, "\nPss:");
-	if (line == NULL) /* unreadable for a process that is not dumpable */
-		return procfs_private_memory(pid);
-	return strtoull(line + strlen("\nPss:"), NULL, 10) * 1024;
+char *procfs_read_protected(int32_t pid, const char *file)
+{
+	const struct procfs_reader previous = procfs_become_owner(pid);
+	char path[64];
+
+	snprintf(path, sizeof(path), "/proc/%d/%s", (int)pid, file);
+	char *text = read_file_text(path);
+
+	procfs_restore_reader(previous);
+	return text;
 }
 
 static ssize_t read_environment(int32_t pid, char *out, size_t size)

@@ -4,6 +4,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <sys/types.h>
 
 struct procfs_process {
 	int32_t pid;
@@ -11,9 +12,11 @@ struct procfs_process {
 	int32_t session;
 	uint32_t thread_count;
 	bool is_zombie;
+	bool is_forked;       /* it has not called exec */
 	bool is_active;       /* runnable, or in an uninterruptible wait */
 	bool may_be_stopped;  /* a signal stopped it, or its main thread has exited */
 	uint64_t cpu_us;      /* including the children that it has waited for */
+	uint64_t fault_count; /* likewise; only minor ones */
 	uint64_t resident;    /* bytes */
 	void *mark;           /* the caller's; NULL at first */
 	uint64_t start_ticks; /* clock ticks since boot */
@@ -43,10 +46,15 @@ struct procfs_process *procfs_find(const struct procfs_snapshot *snapshot, int32
 /* Copy each process's mark to the members of the session that it leads, and to all descendants. */
 void procfs_spread_marks(struct procfs_snapshot *snapshot);
 
-/* Resident, unshared memory of a process, in bytes. */
-uint64_t procfs_private_memory(int32_t pid);
-/* Resident memory in bytes, with each shared page divided among its users. May block. */
-uint64_t procfs_proportional_memory(int32_t pid);
+/* Root may lack CAP_SYS_PTRACE, so this thread inspects a process as its user. Others cannot switch. */
+struct procfs_reader {
+	uid_t uid;
+	gid_t gid;
+};
+struct procfs_reader procfs_become_owner(int32_t pid);
+void procfs_restore_reader(struct procfs_reader previous);
+/* Read all of /proc/PID/`file` in that way; "" if it is unreadable. The caller frees the result. */
+char *procfs_read_protected(int32_t pid, const char *file);
 
 /* Read /proc/PID/`file` as a string, truncated to `size`; "" if it is unreadable. */
 void procfs_read_text(int32_t pid, const char *file, char *out, size_t size);

@@ -249,10 +249,9 @@ bool resource_limits_apply(const struct cgroup_controllers *c, const struct spaw
 	return true;
 }
 
-/* Find the cgroup in which the controller limits the slot. False if there is none. */
-static bool find_limited_cgroup(const struct cgroup_controllers *c,
-				enum cgroup_controller controller, const char *cgroup,
-				char out[KEEPER_TEXT_MAX])
+bool resource_limits_find_cgroup(const struct cgroup_controllers *c,
+				 enum cgroup_controller controller, const char *cgroup,
+				 char out[KEEPER_TEXT_MAX])
 {
 	if (cgroup[0] == '\0')
 		return false;
@@ -266,24 +265,18 @@ static bool find_limited_cgroup(const struct cgroup_controllers *c,
 }
 
 const char *resource_limits_refuse_session(const struct cgroup_controllers *c,
-					   const struct spawn_request *spawn,
-					   uint64_t polled_memory)
+					   const struct spawn_request *spawn, uint64_t memory)
 {
 	char path[KEEPER_TEXT_MAX], processes[32] = "";
-	uint64_t memory = polled_memory;
 
 	if (spawn->processes != 0 &&
-	    find_limited_cgroup(c, CONTROLLER_PROCESSES, spawn->cgroup, path)) {
+	    resource_limits_find_cgroup(c, CONTROLLER_PROCESSES, spawn->cgroup, path)) {
 		cgroup_read(path, "pids.current", processes, sizeof(processes));
 		if (strtoull(processes, NULL, 10) + SESSION_PROCESSES > spawn->processes)
 			return "the job is too close to its --processes limit: a session needs two "
 			       "more";
 	}
-	if (spawn->memory == 0)
-		return NULL;
-	if (find_limited_cgroup(c, CONTROLLER_MEMORY, spawn->cgroup, path))
-		memory = cgroup_memory_unreclaimable(path);
-	if (memory + SESSION_MEMORY > spawn->memory)
+	if (spawn->memory != 0 && memory + SESSION_MEMORY > spawn->memory)
 		return "the job is too close to its --memory limit: a session needs 2MiB more";
 	return NULL;
 }
@@ -305,7 +298,7 @@ bool resource_limits_oom_killed(const struct cgroup_controllers *c, const char *
 	const bool is_v2 = c->v2_capabilities & EXEC_CAP_MEMORY;
 	char path[KEEPER_TEXT_MAX], text[512];
 
-	if (!find_limited_cgroup(c, CONTROLLER_MEMORY, cgroup, path))
+	if (!resource_limits_find_cgroup(c, CONTROLLER_MEMORY, cgroup, path))
 		return false;
 	cgroup_read(path, is_v2 ? "memory.events" : "memory.oom_control", text, sizeof(text));
 	return cgroup_find_value(text, "oom_kill", 0) > 0;
@@ -315,7 +308,7 @@ bool resource_limits_reached_memory(const struct cgroup_controllers *c, const ch
 {
 	char path[KEEPER_TEXT_MAX], text[512];
 
-	if (!find_limited_cgroup(c, CONTROLLER_MEMORY, cgroup, path))
+	if (!resource_limits_find_cgroup(c, CONTROLLER_MEMORY, cgroup, path))
 		return false;
 	if (c->v2_capabilities & EXEC_CAP_MEMORY) {
 		cgroup_read(path, "memory.events", text, sizeof(text));

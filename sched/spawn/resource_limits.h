@@ -50,11 +50,15 @@ void resource_limits_reset(const struct cgroup_controllers *c, const char *cgrou
  * the cgroups, since the slot may be another job's by now. */
 bool resource_limits_apply(const struct cgroup_controllers *c, const struct spawn_request *spawn,
 			   int cgroup_fd, int join_fds[CONTROLLER_COUNT], struct os_error *error);
+/* Find the cgroup in which the controller limits the slot. False if there is none. Under cgroup v1,
+ * a job is in it only if it has that limit. */
+bool resource_limits_find_cgroup(const struct cgroup_controllers *c,
+				 enum cgroup_controller controller, const char *cgroup,
+				 char out[KEEPER_TEXT_MAX]);
 /* Why a session's helper would take its job over a limit, as a static string; or NULL.
- * `polled_memory` is the job's use where no controller counts it. */
+ * `memory` is what the job holds. */
 const char *resource_limits_refuse_session(const struct cgroup_controllers *c,
-					   const struct spawn_request *spawn,
-					   uint64_t polled_memory);
+					   const struct spawn_request *spawn, uint64_t memory);
 /* Have the OOM killer take one process, and not the whole cgroup, as it does under cgroup v1. */
 void resource_limits_kill_singly(const struct cgroup_controllers *c, const char *cgroup);
 /* Whether the OOM killer has killed a process in the slot's cgroup. */

@@ -1,8 +1,9 @@
-/* Enforces the jobs' memory limits where the kernel does not end the whole job. */
+/* Has the jobs' memory measured, and enforces their limits where the kernel does not end the whole job. */
 #include <signal.h>
+#include <stdio.h>
 
+#include "core/base/minmax.h"
 #include "sched/keeper/os/children_internal.h"
-#include "sched/os/cgroup.h"
 #include "sched/proto/exec/exec_options.h"
 #include "sched/proto/exec/slurm_job.h"
 
@@ -12,6 +13,11 @@
  * grow meanwhile, and may have to read its own code from the disk again. */
 #define OOM_REPORT_US        UINT64_C(500000)
 #define KERNEL_OOM_REPORT_US UINT64_C(5000000)
+/* How long the keeper waits for a measurement, before it goes by the last one. */
+#define CHECK_WAIT_US   UINT64_C(20000)
+#define SESSION_WAIT_US UINT64_C(500000)
+/* A job that ends sooner has too few samples for a peak. */
+#define SAMPLED_JOB_US SECOND_US
 
 bool child_needs_memory_check(const struct children *c, const struct child *child)
 {
@@ -24,47 +30,42 @@ static bool kernel_enforces_memory(const struct children *c)
 	return controllers_capabilities(&c->controllers) & EXEC_CAP_MEMORY;
 }
 
-static void measure_processes(struct children *c, bool includes_unlimited)
+void child_start_sampling(struct children *c, struct child *child)
 {
-	struct procfs_snapshot processes;
-	struct child *child;
+	struct memory_source source = {.started_wall_us = child->spawned_wall_us,
+				       .limit =
+					       kernel_enforces_memory(c) ? 0 : child->memory_limit};
 
-	LIST_FOREACH (child, &c->running, link) {
-		child->memory_used = 0;
-	}
-	const uint32_t tree_count = children_list_trees(c);
-
-	process_trees_sample(c->trees, tree_count, &processes);
-	for (uint32_t i = 0; i < processes.count; i++) {
-		child = processes.items[i].mark;
-		if (child != NULL && (includes_unlimited || child_needs_memory_check(c, child)))
-			child->memory_used += procfs_private_memory(processes.items[i].pid);
-	}
-	procfs_snapshot_fini(&processes);
+	if (child->memory_limit != 0 || (c->controllers.v2_capabilities & EXEC_CAP_MEMORY))
+		(void)resource_limits_find_cgroup(&c->controllers, CONTROLLER_MEMORY,
+						  child->tree.cgroup, source.cgroup);
+	snprintf(source.workdir, sizeof(source.workdir), "%s", child->private_workdir);
+	child->probe = usage_sampler_add(c->sampler, &child->tree, &source);
 }
 
-void children_measure_memory(struct children *c)
+uint64_t child_end_sampling(struct children *c, struct child *child, uint64_t now_us)
 {
-	struct child *child;
+	uint64_t peak = usage_sampler_remove(c->sampler, child->probe);
 
-	if (!(c->controllers.v2_capabilities & EXEC_CAP_MEMORY)) {
-		measure_processes(c, true);
-		return;
-	}
-	LIST_FOREACH (child, &c->running, link) {
-		child->memory_used = cgroup_memory_unreclaimable(child->tree.cgroup);
-	}
+	if (now_us < child->started_us + SAMPLED_JOB_US)
+		peak = max_u64(peak, child->max_rss);
+	if (child->oom_killed && !child->is_short_of_memory)
+		peak = max_u64(peak, child->memory_limit);
+	return peak;
 }
 
 const char *children_refuse_session(struct children *c, const struct spawn_request *spawn)
 {
 	const struct child *job = LIST_FIRST(&c->running);
+	uint64_t memory = 0;
 
-	if (spawn->memory != 0 && !kernel_enforces_memory(c))
-		measure_processes(c, false); /* the job may have grown since the last check */
 	while (job != NULL && job->token != spawn->token)
 		job = LIST_NEXT(job, link);
-	return resource_limits_refuse_session(&c->controllers, spawn, job ? job->memory_used : 0);
+	if (job != NULL && spawn->memory != 0) {
+		(void)usage_sampler_refresh(c->sampler, WALK_FOR_SHARED, SESSION_WAIT_US);
+		memory = usage_sampler_memory(c->sampler, job->probe);
+	}
+	return resource_limits_refuse_session(&c->controllers, spawn, memory);
 }
 
 /* A Slurm job's output is in files that only its supervisor can open. That ends the job once it has
@@ -88,7 +89,7 @@ void children_check_memory(struct children *c, uint64_t now_us)
 	bool any = false;
 
 	if (!kernel_enforces)
-		measure_processes(c, false);
+		(void)usage_sampler_refresh(c->sampler, WALK_NEAR_LIMIT, CHECK_WAIT_US);
 	LIST_FOREACH (child, &c->running, link) {
 		if (!child_needs_memory_check(c, child))
 			continue;
@@ -96,7 +97,8 @@ void children_check_memory(struct children *c, uint64_t now_us)
 		const bool exceeds =
 			kernel_enforces
 				? resource_limits_oom_killed(&c->controllers, child->tree.cgroup)
-				: child->memory_used > child->memory_limit;
+				: usage_sampler_memory(c->sampler, child->probe) >
+					  child->memory_limit;
 
 		if (exceeds && !child->oom_killed)
 			begin_oom_kill(child, now_us,

@@ -1,18 +1,19 @@
-/* When the worker's memory runs out, the largest job without a reservation goes first. No other job can
- * be above its reservation, because that is its limit.
+/* Applies shortage_rule.h when the worker's memory runs out, just before the kernel would act.
  *
- * The kernel would take the largest process, or in a pod the whole worker. So the keeper acts just
- * before it, unless only one job runs and the kernel would take no more than that. A job that grows
- * too fast for this is the kernel's first choice if it has started beside a reservation
- * (`yields_memory`). */
+ * Whenever the free memory has changed by a step, the keeper takes a mark: it notes that amount and
+ * every job's memory. Loss and growth count from one of the last two marks. A job that grows too fast
+ * for all this is the kernel's first choice if it has started beside a reservation (`yields_memory`). */
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/wait.h>
+#include <unistd.h>
 
 #include "core/base/minmax.h"
+#include "core/base/must.h"
 #include "core/os/fd.h"
 #include "sched/keeper/os/children_internal.h"
+#include "sched/keeper/shortage_rule.h"
 #include "sched/os/cgroup.h"
 #include "sched/proto/exec/exec_options.h"
 
@@ -20,7 +21,10 @@
 #define BYTES_PER_US    4000u
 #define INTERVAL_MIN_US UINT64_C(10000)
 #define INTERVAL_MAX_US SECOND_US
-#define NO_CAUSE_US     UINT64_C(100000) /* if the jobs are not what has taken the memory */
+#define MEASURE_WAIT_US UINT64_C(100000)
+#define STEP_DIVISOR    4u   /* of the free memory; a step is at least the margin */
+#define RETRY_DIVISOR   8u   /* of the margin; after such a loss, the keeper decides again */
+#define OOM_SCORE_MAX   1000 /* in oom_score_adj, it stands for all memory */
 #define SHORT_JOB_US    UINT64_C(20000)  /* it can leave little, and should not pay for a check */
 #define RESCAN_US       (10 * SECOND_US) /* a cgroup's limit can change */
 
@@ -99,37 +103,215 @@ static bool awaits_memory(const struct children *c, uint64_t now_us)
 	return false;
 }
 
-static bool evict_largest(struct children *c, uint64_t margin, uint64_t now_us)
+static struct memory_headroom read_headroom(const struct memory_watch *watch)
 {
-	struct child *child, *largest = NULL;
-	uint64_t total = 0;
+	char meminfo[1024];
 
-	children_measure_memory(c);
-	LIST_FOREACH (child, &c->running, link) {
-		if (child->memory_limit != 0 || child->oom_killed)
-			continue;
-		total += child->memory_used;
-		if (largest == NULL || child->memory_used > largest->memory_used)
-			largest = child;
-	}
-	if (largest == NULL || total < margin)
-		return false;
-	largest->oom_killed = largest->is_short_of_memory = true;
-	largest->max_rss = max_u64(largest->max_rss, largest->memory_used);
-	c->memory.eviction_us = now_us;
-	children_kill(c, largest->tree.leader, SIGKILL);
-	return true;
+	(void)read_file_string("/proc/meminfo", meminfo, sizeof(meminfo));
+	return memory_headroom_read(&watch->cgroups, meminfo);
 }
 
-static bool could_harm_others(const struct children *c)
+/* --- The rule's input --- */
+
+struct evidence {
+	struct shortage shortage;
+	struct shortage_job *jobs;
+	struct child **children;
+	uint32_t count;
+	uint64_t held; /* by those jobs */
+};
+
+/* The latest mark with a margin more than is free now; otherwise the one with the most. */
+static enum memory_mark choose_mark(const struct memory_watch *watch,
+				    struct memory_headroom headroom)
 {
-	return c->memory.cgroups.kills_all || LIST_NEXT(LIST_FIRST(&c->running), link) != NULL;
+	const uint64_t latest = watch->marked_free[MARK_LATEST];
+
+	if (latest >= headroom.bytes + headroom.margin ||
+	    latest >= watch->marked_free[MARK_EARLIER])
+		return MARK_LATEST;
+	return MARK_EARLIER;
+}
+
+static void evidence_init(struct evidence *e, struct children *c, struct memory_headroom headroom)
+{
+	const enum memory_mark mark = choose_mark(&c->memory, headroom);
+	const uint32_t capacity = children_list_trees(c) + 1;
+	struct child *child;
+
+	*e = (struct evidence){.jobs = must_calloc(capacity, sizeof(struct shortage_job)),
+			       .children = must_calloc(capacity, sizeof(struct child *))};
+	LIST_FOREACH (child, &c->running, link) {
+		if (child->oom_killed || child->is_short_of_memory || child->is_packer ||
+		    child->command_end != COMMAND_END_AWAITED)
+			continue;
+		const uint64_t held = usage_sampler_memory(c->sampler, child->probe);
+
+		e->held += held;
+		e->children[e->count] = child;
+		e->jobs[e->count++] = (struct shortage_job){
+			.held = held,
+			.growth = memory_subtract(held, child->marked_memory[mark]),
+			.is_reserved = child->memory_limit != 0};
+	}
+	/* The jobs' small changes do not explain a shortage that has come about otherwise. */
+	const uint64_t marked_free = c->memory.marked_free[mark];
+	const uint64_t least_loss = min_u64(marked_free, headroom.margin) / 2;
+
+	e->shortage = (struct shortage){
+		.lost = max_u64(memory_subtract(marked_free, headroom.bytes), least_loss),
+		.margin = headroom.margin,
+		.held_by_others = memory_subtract(headroom.limit, headroom.bytes + e->held),
+		.harms_worker = c->memory.cgroups.kills_all};
+}
+
+static void evidence_fini(struct evidence *e)
+{
+	free(e->jobs);
+	free(e->children);
+}
+
+/* As the kernel computes it. Its own oom_score is too coarse for a pod on a large machine. */
+static int64_t oom_badness(const struct procfs_process *process, uint64_t limit)
+{
+	char adjustment[16];
+
+	procfs_read_text(process->pid, "oom_score_adj", adjustment, sizeof(adjustment));
+	return (int64_t)process->resident +
+	       strtoll(adjustment, NULL, 10) * (int64_t)(limit / OOM_SCORE_MAX);
+}
+
+/* The kernel would kill the largest process. Beside a job whose memory is in files, that may be the
+ * keeper or the agent that has started it. */
+static void find_exposed(struct evidence *e, struct children *c, uint64_t limit)
+{
+	const uint32_t tree_count = children_list_trees(c);
+	struct procfs_snapshot processes;
+	const struct child *exposed = NULL;
+	int64_t worst = INT64_MIN;
+
+	process_trees_sample(c->trees, tree_count, &processes);
+	procfs_snapshot_add(&processes, getpid());
+	procfs_snapshot_add(&processes, getppid());
+	for (uint32_t i = 0; i < processes.count; i++) {
+		const struct procfs_process *process = &processes.items[i];
+
+		if (process->mark == NULL && process->pid != getpid() && process->pid != getppid())
+			continue;
+		const int64_t badness = oom_badness(process, limit);
+
+		if (badness > worst) {
+			worst = badness;
+			exposed = process->mark;
+		}
+	}
+	procfs_snapshot_fini(&processes);
+	for (uint32_t i = 0; i < e->count; i++)
+		e->jobs[i].is_exposed = e->children[i] == exposed;
+	e->shortage.harms_worker |= exposed == NULL;
+}
+
+/* --- Marks and decisions --- */
+
+/* A job that the kernel has killed can no longer be measured, so the verdict is prepared while memory
+ * is falling. Only what the jobs hold by then is taken to be theirs. */
+static void note_cause(struct children *c, struct memory_headroom headroom)
+{
+	struct evidence e;
+
+	evidence_init(&e, c, headroom);
+	e.shortage.held_by_others += headroom.bytes;
+	for (uint32_t i = 0; i < e.count; i++)
+		e.children[i]->explains_shortage =
+			shortage_is_from_job(&e.shortage, e.jobs, e.count, i);
+	evidence_fini(&e);
+}
+
+/* Returns the headroom as of these measurements. */
+static struct memory_headroom measure_jobs(struct children *c, enum memory_walk walk)
+{
+	struct memory_watch *watch = &c->memory;
+
+	(void)usage_sampler_refresh(c->sampler, walk, MEASURE_WAIT_US);
+	const struct memory_headroom headroom = read_headroom(watch);
+
+	if (headroom.bytes < watch->measured_free)
+		note_cause(c, headroom);
+	watch->measured_free = headroom.bytes;
+	return headroom;
+}
+
+static void take_mark(struct children *c, bool forgets_earlier)
+{
+	struct memory_watch *watch = &c->memory;
+	const struct memory_headroom headroom = measure_jobs(c, WALK_FOR_SHARED);
+	struct child *child;
+
+	watch->marked_free[MARK_EARLIER] = forgets_earlier ? 0 : watch->marked_free[MARK_LATEST];
+	watch->marked_free[MARK_LATEST] = headroom.bytes;
+	LIST_FOREACH (child, &c->running, link) {
+		child->marked_memory[MARK_EARLIER] = child->marked_memory[MARK_LATEST];
+		child->marked_memory[MARK_LATEST] = usage_sampler_memory(c->sampler, child->probe);
+	}
+}
+
+static bool is_mark_due(const struct memory_watch *watch, struct memory_headroom headroom)
+{
+	const uint64_t marked = watch->marked_free[MARK_LATEST];
+	const uint64_t step = max_u64(marked / STEP_DIVISOR, headroom.margin);
+
+	return headroom.bytes + step <= marked || headroom.bytes >= marked + step;
+}
+
+/* Returns whether it has stopped a job. */
+static bool apply_rule(struct children *c, enum memory_walk walk, uint64_t now_us)
+{
+	const struct memory_headroom headroom = measure_jobs(c, walk);
+	struct evidence e;
+
+	if (headroom.bytes > headroom.margin)
+		return false;
+	evidence_init(&e, c, headroom);
+	find_exposed(&e, c, headroom.limit);
+	const struct shortage_decision decision = shortage_decide(&e.shortage, e.jobs, e.count);
+
+	if (decision.action != SHORTAGE_WAIT) {
+		struct child *child = e.children[decision.job];
+
+		child->is_short_of_memory = true;
+		child->oom_killed = decision.action == SHORTAGE_FAIL;
+		c->memory.eviction_us = now_us;
+		children_kill(c, child->tree.leader, SIGKILL);
+	}
+	evidence_fini(&e);
+	return decision.action != SHORTAGE_WAIT;
+}
+
+static void handle_headroom(struct children *c, struct memory_headroom headroom, uint64_t now_us)
+{
+	struct memory_watch *watch = &c->memory;
+	const bool has_run_out = headroom.bytes <= headroom.margin;
+	const bool has_fallen =
+		headroom.bytes + headroom.margin / RETRY_DIVISOR <= watch->measured_free;
+
+	if (watch->has_stopped_job) {
+		watch->has_stopped_job = false;
+		take_mark(c, true); /* one loss stops one job */
+	} else if (has_run_out &&
+		   (!watch->is_short || has_fallen || now_us >= watch->next_decision_us)) {
+		/* The slower measurement must not delay a decision that is clear without it. */
+		watch->has_stopped_job = apply_rule(c, WALK_FOR_SHARED, now_us) ||
+					 apply_rule(c, WALK_ALWAYS, now_us);
+		watch->next_decision_us = now_us + INTERVAL_MAX_US;
+	} else if (!has_run_out && is_mark_due(watch, headroom)) {
+		take_mark(c, false);
+	}
+	watch->is_short = has_run_out && !watch->has_stopped_job;
 }
 
 void children_check_shortage(struct children *c, uint64_t now_us)
 {
 	struct memory_watch *watch = &c->memory;
-	char meminfo[1024];
 
 	if (now_us < children_shortage_due_us(c))
 		return;
@@ -138,22 +320,24 @@ void children_check_shortage(struct children *c, uint64_t now_us)
 		count_kills(watch, now_us);
 		note_earlier_kills(c, now_us);
 	}
-	(void)read_file_string("/proc/meminfo", meminfo, sizeof(meminfo));
-	const struct memory_headroom headroom = memory_headroom_read(&watch->cgroups, meminfo);
-	const uint64_t spare = headroom.bytes - min_u64(headroom.bytes, headroom.margin);
-	uint64_t interval_us =
-		min_u64(max_u64(spare / BYTES_PER_US, INTERVAL_MIN_US), INTERVAL_MAX_US);
+	const struct memory_headroom headroom = read_headroom(watch);
+	const uint64_t spare = memory_subtract(headroom.bytes, headroom.margin);
 
-	if (spare == 0 && !awaits_memory(c, now_us) &&
-	    !(could_harm_others(c) && evict_largest(c, headroom.margin, now_us)))
-		interval_us = NO_CAUSE_US;
-	watch->next_check_us = now_us + interval_us;
+	if (!awaits_memory(c, now_us))
+		handle_headroom(c, headroom, now_us);
+	c->disks.status.is_short_of_memory = watch->is_short;
+	watch->next_check_us =
+		now_us + min_u64(max_u64(spare / BYTES_PER_US, INTERVAL_MIN_US), INTERVAL_MAX_US);
 }
 
 uint64_t children_shortage_due_us(const struct children *c)
 {
-	return LIST_EMPTY(&c->running) ? UINT64_MAX : c->memory.next_check_us;
+	if (!LIST_EMPTY(&c->running))
+		return c->memory.next_check_us;
+	return c->memory.is_short ? c->memory.next_check_us + INTERVAL_MAX_US : UINT64_MAX;
 }
+
+/* --- Kills by the kernel --- */
 
 static bool shows_sigkill(int status)
 {
@@ -187,13 +371,15 @@ void child_find_memory_cause(struct children *c, struct child *child, int status
 	const bool has_kernel_limit = child->memory_limit != 0 &&
 				      (controllers_capabilities(&c->controllers) & EXEC_CAP_MEMORY);
 
+	if (child->is_short_of_memory)
+		return;
 	if (has_kernel_limit && resource_limits_oom_killed(&c->controllers, cgroup)) {
-		child->oom_killed = true;
-		child->is_short_of_memory =
-			!resource_limits_reached_memory(&c->controllers, cgroup);
+		child->oom_killed = resource_limits_reached_memory(&c->controllers, cgroup);
+		child->is_short_of_memory = !child->oom_killed;
 	} else if (!has_kernel_limit && !child->oom_killed &&
 		   was_killed_by_kernel(c, child, status, now_us)) {
-		child->oom_killed = child->is_short_of_memory = true;
+		child->oom_killed = child->explains_shortage;
+		child->is_short_of_memory = true;
 	}
 }
 

@@ -147,6 +147,10 @@ static struct child *create_child(const struct spawn_request *spawn)
 	child->shares_workdir = job_dirs_workdir_is_shared(spawn);
 	if (child->shares_workdir)
 		child->shared_workdir = must_strdup(spawn->directory);
+	else if (spawn->create_workdir && spawn->launch_order.len == 0)
+		snprintf(child->private_workdir, sizeof(child->private_workdir), "%s",
+			 spawn->directory);
+	child->spawned_wall_us = clock_read_us(CLOCK_REALTIME_COARSE);
 	child->attempt =
 		(struct attempt){.job = spawn->job, .step = spawn->step, .number = spawn->attempt};
 	child->tmpdir_key = spawn->tmpdir_key;
@@ -215,12 +219,6 @@ int children_poll_timeout_ms(const struct children *c, uint64_t now_us)
 	return spawn_pool_poll_timeout_ms(c->spawn_pool, now_us);
 }
 
-static void start_sampling(struct children *c, struct child *child)
-{
-	child->probe = usage_sampler_add(c->sampler, &child->tree,
-					 c->controllers.v2_capabilities & EXEC_CAP_MEMORY);
-}
-
 static void add_running_child(struct children *c, struct child *child,
 			      const struct launch_result *result, uint64_t now_us)
 {
@@ -235,7 +233,7 @@ static void add_running_child(struct children *c, struct child *child,
 	child->supervisor_status = result->supervisor_status;
 	child->parts = result->parts;
 	child->cgroup_cpu_us = result->cgroup_cpu_us;
-	start_sampling(c, child);
+	child_start_sampling(c, child);
 	child->started_us = now_us;
 	child->output.next_check_us = now_us + OUTPUT_INDEX_INTERVAL_US;
 	child->reports_oom = result->reports_oom && child->memory_limit != 0;
@@ -301,7 +299,7 @@ bool children_pass_parts(void *children, int32_t pid, uint32_t count)
 		child->parts = NULL;
 		/* The command is new, and must be sampled as often as any young job. */
 		(void)usage_sampler_remove(c->sampler, child->probe);
-		start_sampling(c, child);
+		child_start_sampling(c, child);
 	}
 	return true;
 }
@@ -412,16 +410,13 @@ static int read_launcher_exit(struct children *c, struct child *child, uint64_t 
 static void describe_memory(struct children *c, struct child *child, uint64_t now_us,
 			    struct event *out)
 {
-	const uint64_t sampled = usage_sampler_remove(c->sampler, child->probe);
-
 	child_find_memory_cause(c, child, out->exited.status, now_us);
 	child_retire_used_cgroup(c, child, now_us);
 	out->exited.oom_killed = child->oom_killed;
 	out->exited.is_short_of_memory = child->is_short_of_memory;
-	out->exited.peak_memory = max_u64(child->max_rss, sampled);
-	if (child->oom_killed && !child->is_short_of_memory)
-		out->exited.peak_memory = max_u64(out->exited.peak_memory, child->memory_limit);
-	if (child->has_files && child->oom_killed && !child->is_packer)
+	out->exited.peak_memory = child_end_sampling(c, child, now_us);
+	if (child->has_files && (child->oom_killed || child->is_short_of_memory) &&
+	    !child->is_packer)
 		files_helper_discard_checkpoint(child->output.paths[STREAM_OUT]);
 }
 

@@ -32,6 +32,9 @@ enum child_phase {
 /* What the keeper knows of COMMAND_ENDED. */
 enum command_end_state { COMMAND_END_AWAITED, COMMAND_END_FOUND, COMMAND_END_REPORTED };
 
+/* See child_shortage.c. */
+enum memory_mark { MARK_LATEST, MARK_EARLIER, MEMORY_MARK_COUNT };
+
 struct child {
 	struct process_tree tree; /* first, so that a process's mark is also its child */
 	LIST_ENTRY(child) link;
@@ -54,6 +57,9 @@ struct child {
 	struct id joining; /* the session, if this is a helper that joins another child */
 	enum child_phase phase;
 	uint64_t started_us;
+	uint64_t spawned_wall_us; /* by the coarse clock */
+	char private_workdir
+		[KEEPER_TEXT_MAX]; /* "" unless the keeper has made it for this attempt */
 	struct output_pump pump;
 	struct output_watch output;
 	struct deadline_notice *notice; /* may be NULL */
@@ -65,20 +71,20 @@ struct child {
 	bool isolated;
 	bool uses_image_cache;
 	bool has_limits;
-	bool has_reservation; /* it counts in `reserving_count` */
-	bool was_killed;      /* by the keeper */
-	bool is_evicted;      /* for filling a disk */
-	bool oom_killed;
-	bool is_short_of_memory; /* with `oom_killed`: it was not for its own limit */
-	bool reports_oom;        /* see struct launch_result */
+	bool has_reservation;                /* it counts in `reserving_count` */
+	bool was_killed;                     /* by the keeper */
+	bool is_evicted;                     /* for filling a disk */
+	bool oom_killed, is_short_of_memory; /* as in EVENT_EXITED */
+	bool explains_shortage;              /* alone, as memory last fell */
+	bool reports_oom;                    /* see struct launch_result */
 	uint64_t
 		earlier_kills; /* by the OOM killer in the cgroup that it has inherited, or fewer */
 	bool has_earlier_kills_count;
 	uint64_t oom_kill_us;  /* when to kill it for its memory; 0: not due */
 	uint64_t memory_limit; /* bytes; 0: unlimited */
-	uint64_t memory_used;  /* at the last measurement */
-	int pending_signal;    /* for descendants outside its process group; 0: none */
-	bool has_orphans;      /* at the last find_orphans() */
+	uint64_t marked_memory[MEMORY_MARK_COUNT];
+	int pending_signal; /* for descendants outside its process group; 0: none */
+	bool has_orphans;   /* at the last find_orphans() */
 	struct usage_probe *probe;
 	uint64_t cgroup_cpu_us; /* at its start */
 	uint64_t cpu_us;        /* of the processes reaped so far */
@@ -90,7 +96,11 @@ struct memory_watch {
 	char slots_dir[KEEPER_TEXT_MAX];
 	struct outer_cgroups cgroups;
 	uint64_t next_check_us, next_scan_us;
-	uint64_t eviction_us;
+	uint64_t marked_free[MEMORY_MARK_COUNT];
+	uint64_t measured_free; /* as the jobs were last measured */
+	uint64_t next_decision_us, eviction_us;
+	bool has_stopped_job;            /* since the latest mark */
+	bool is_short;                   /* and no job is being stopped for that */
 	uint64_t kill_count, counted_us; /* of memory_count_oom_kills() */
 	uint64_t kill_us;                /* when that was last seen to rise */
 };
@@ -180,8 +190,9 @@ const char *children_refuse_session(struct children *c, const struct spawn_reque
 /* Kill the whole process tree of each job that exceeded its memory limit. cgroup v1 kills only one
  * process, and without a memory controller the kernel kills none. */
 void children_check_memory(struct children *c, uint64_t now_us);
-/* Set every child's `memory_used`. */
-void children_measure_memory(struct children *c);
+void child_start_sampling(struct children *c, struct child *child);
+/* Returns its peak. Call it after child_find_memory_cause(). */
+uint64_t child_end_sampling(struct children *c, struct child *child, uint64_t now_us);
 
 /* --- child_shortage.c --- */
 

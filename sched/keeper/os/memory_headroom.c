@@ -68,24 +68,19 @@ void outer_cgroups_find(struct outer_cgroups *out, const char *mounts, const cha
 	}
 }
 
-static uint64_t subtract(uint64_t a, uint64_t b)
-{
-	return a - min_u64(a, b);
-}
-
 static uint64_t v2_headroom(const char *path, uint64_t limit, uint64_t free_swap)
 {
-	const uint64_t swap_room = subtract(read_number(path, "memory.swap.max", UINT64_MAX),
-					    read_number(path, "memory.swap.current", 0));
+	const uint64_t swap_room = memory_subtract(read_number(path, "memory.swap.max", UINT64_MAX),
+						   read_number(path, "memory.swap.current", 0));
 	char stat[4096];
 
 	cgroup_read(path, "memory.stat", stat, sizeof(stat));
 	const uint64_t reclaimable = cgroup_find_value(stat, "active_file", 0) +
 				     cgroup_find_value(stat, "inactive_file", 0) +
 				     cgroup_find_value(stat, "slab_reclaimable", 0);
-	const uint64_t used = subtract(read_number(path, "memory.current", 0), reclaimable);
+	const uint64_t used = memory_subtract(read_number(path, "memory.current", 0), reclaimable);
 
-	return subtract(limit, used) + min_u64(swap_room, free_swap);
+	return memory_subtract(limit, used) + min_u64(swap_room, free_swap);
 }
 
 /* Its usage includes the kernel's caches, which it does not list, so only what is certain counts. */
@@ -97,12 +92,13 @@ static uint64_t v1_headroom(const char *path, uint64_t limit, uint64_t free_swap
 	const uint64_t used =
 		cgroup_find_value(stat, "total_rss", 0) + cgroup_find_value(stat, "total_shmem", 0);
 
-	return subtract(limit, used) + free_swap;
+	return memory_subtract(limit, used) + free_swap;
 }
 
 static struct memory_headroom headroom_of(uint64_t bytes, uint64_t limit)
 {
-	return (struct memory_headroom){bytes, min_u64(MARGIN_BYTES, limit / MARGIN_DIVISOR)};
+	return (struct memory_headroom){bytes, limit,
+					min_u64(MARGIN_BYTES, limit / MARGIN_DIVISOR)};
 }
 
 struct memory_headroom memory_headroom_read(const struct outer_cgroups *cgroups,
@@ -122,7 +118,8 @@ struct memory_headroom memory_headroom_read(const struct outer_cgroups *cgroups,
 							    : v1_headroom(path, limit, free_swap),
 				    limit);
 
-		if (subtract(own.bytes, own.margin) < subtract(least.bytes, least.margin))
+		if (memory_subtract(own.bytes, own.margin) <
+		    memory_subtract(least.bytes, least.margin))
 			least = own;
 	}
 	return least;

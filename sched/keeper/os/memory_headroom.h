@@ -24,8 +24,15 @@ struct outer_cgroups {
 
 struct memory_headroom {
 	uint64_t bytes;
+	uint64_t limit;
 	uint64_t margin; /* with no more than this, memory has run out */
 };
+
+/* Stops at 0. */
+static inline uint64_t memory_subtract(uint64_t a, uint64_t b)
+{
+	return a > b ? a - b : 0;
+}
 
 /* `mounts` is /sys/fs/cgroup, and `proc_cgroup` the content of /proc/self/cgroup. `slots_dir` is the
  * parent of the slot cgroups, or "". */

@@ -3,14 +3,15 @@
 
 #include <pthread.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/queue.h>
 #include <time.h>
 #include <unistd.h>
 
 #include "core/base/grow.h"
+#include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "core/os/clock.h"
-#include "sched/os/cgroup.h"
 
 /* The time between samples is a fraction of the youngest job's age, within these bounds. */
 #define INTERVAL_MIN_US UINT64_C(100000)
@@ -22,8 +23,6 @@
 
 struct sample {
 	uint64_t memory;
-	uint64_t resident; /* an upper bound that is cheap to get */
-	uint32_t process_count;
 	uint32_t orphan_count, orphan_capacity;
 	int32_t *orphans;
 };
@@ -32,8 +31,9 @@ struct usage_probe {
 	struct process_tree tree; /* first, so that a process's mark is also its probe */
 	LIST_ENTRY(usage_probe) link;
 	uint64_t started_us;
-	bool in_memory_cgroup;
-	bool in_use; /* by the thread, which then frees it if it is removed */
+	struct memory_source source;
+	struct job_memory *memory; /* the thread's own; NULL until the first sample */
+	bool in_use;               /* by the thread, which then frees it if it is removed */
 	bool removed;
 	uint64_t peak;
 	struct sample latest;
@@ -42,89 +42,92 @@ struct usage_probe {
 
 struct usage_sampler {
 	pthread_mutex_t lock;
-	pthread_cond_t wakeup;
+	pthread_cond_t wakeup, answer;
 	pthread_t thread;
 	bool has_thread;
 	bool stopping;
-	bool waits_for_jobs;
+	uint64_t due_us, rested_us; /* the next regular sample waits for both */
+	uint64_t busy_since_us;     /* 0: the thread is waiting */
+	uint64_t request_count, answer_count;
+	enum memory_walk requested_walk;
 	LIST_HEAD(, usage_probe) probes; /* youngest first */
 	uint32_t count;
 };
 
+static uint64_t monotonic_us(void)
+{
+	return clock_read_us(CLOCK_MONOTONIC);
+}
+
 static void free_probe(struct usage_probe *probe)
 {
+	job_memory_close(probe->memory);
 	free(probe->latest.orphans);
 	free(probe);
 }
 
-/* Whether the processes together may exceed what is already known. ru_maxrss covers a single one. */
-static bool may_be_peak(const struct usage_probe *probe)
-{
-	return probe->next.process_count > 1 && probe->next.resident > probe->peak;
-}
-
-static void sample_procfs(struct process_tree *const *trees, uint32_t count)
+static void note_orphans(const struct procfs_snapshot *processes)
 {
 	const pid_t keeper = getpid();
-	struct procfs_snapshot processes;
 
-	process_trees_sample(trees, count, &processes);
-	for (uint32_t i = 0; i < processes.count; i++) {
-		const struct procfs_process *process = &processes.items[i];
+	for (uint32_t i = 0; i < processes->count; i++) {
+		const struct procfs_process *process = &processes->items[i];
 		struct usage_probe *probe = process->mark;
 
-		if (probe == NULL)
+		if (probe == NULL || process->parent != keeper ||
+		    process->session == probe->tree.leader)
 			continue;
 		struct sample *next = &probe->next;
 
-		next->process_count++;
-		next->resident += process->resident;
-		if (process->parent == keeper && process->session != probe->tree.leader) {
-			GROW(next->orphans, next->orphan_capacity, next->orphan_count + 1, 16);
-			next->orphans[next->orphan_count++] = process->pid;
-		}
+		GROW(next->orphans, next->orphan_capacity, next->orphan_count + 1, 16);
+		next->orphans[next->orphan_count++] = process->pid;
 	}
-	for (uint32_t i = 0; i < processes.count; i++) {
-		struct usage_probe *probe = processes.items[i].mark;
-
-		if (probe != NULL && may_be_peak(probe))
-			probe->next.memory += procfs_proportional_memory(processes.items[i].pid);
-	}
-	procfs_snapshot_fini(&processes);
 }
 
-static void sample_trees(struct process_tree *const *trees, uint32_t count)
+/* The slot's own cgroup has the memory controller, and tells whose an orphan is. */
+static bool is_in_one_cgroup(const struct usage_probe *probe)
 {
+	return probe->tree.cgroup[0] != '\0' &&
+	       strcmp(probe->source.cgroup, probe->tree.cgroup) == 0;
+}
+
+static void sample_trees(struct process_tree *const *trees, uint32_t count, enum memory_walk walk)
+{
+	struct procfs_snapshot processes = {0};
 	bool needs_procfs = false;
 
+	for (uint32_t i = 0; i < count; i++)
+		needs_procfs |= !is_in_one_cgroup((struct usage_probe *)trees[i]);
+	if (needs_procfs)
+		process_trees_sample(trees, count, &processes);
 	for (uint32_t i = 0; i < count; i++) {
 		struct usage_probe *probe = (struct usage_probe *)trees[i];
 
-		probe->next = (struct sample){0};
-		if (probe->in_memory_cgroup)
-			probe->next.memory = cgroup_memory_in_use(probe->tree.cgroup);
-		else
-			needs_procfs = true;
+		if (probe->memory == NULL)
+			probe->memory = job_memory_open(&probe->source);
+		probe->next = (struct sample){
+			.memory = job_memory_measure(probe->memory, &processes, probe, walk)};
 	}
-	if (needs_procfs)
-		sample_procfs(trees, count);
+	note_orphans(&processes);
+	procfs_snapshot_fini(&processes);
 }
 
-/* Called with the lock held, and releases it meanwhile. Most jobs end before their first sample. */
-static void sample_all(struct usage_sampler *s)
+/* Called with the lock held, and releases it meanwhile. */
+static void sample_jobs(struct usage_sampler *s, enum memory_walk walk, uint64_t min_age_us)
 {
 	struct process_tree **trees = must_calloc(s->count + 1, sizeof(struct process_tree *));
-	const uint64_t now_us = clock_now_us();
 	struct usage_probe *probe;
 	uint32_t count = 0;
 
+	s->busy_since_us = monotonic_us();
 	LIST_FOREACH (probe, &s->probes, link) {
-		probe->in_use = now_us - probe->started_us >= INTERVAL_MIN_US / 2;
+		probe->in_use = s->busy_since_us - probe->started_us >= min_age_us &&
+				(walk != WALK_NEAR_LIMIT || probe->source.limit != 0);
 		if (probe->in_use)
 			trees[count++] = &probe->tree;
 	}
 	pthread_mutex_unlock(&s->lock);
-	sample_trees(trees, count);
+	sample_trees(trees, count, walk);
 	pthread_mutex_lock(&s->lock);
 	for (uint32_t i = 0; i < count; i++) {
 		probe = (struct usage_probe *)trees[i];
@@ -136,52 +139,66 @@ static void sample_all(struct usage_sampler *s)
 		if (probe->removed)
 			free_probe(probe);
 	}
+	s->busy_since_us = 0;
 	free(trees);
 }
 
-/* A wait ends early only for a signal on `wakeup`. */
-static void wait_us(struct usage_sampler *s, uint64_t delay_us)
+/* Returns false once the time has come. */
+static bool wait_until(struct usage_sampler *s, pthread_cond_t *condition, uint64_t until_us)
 {
-	const uint64_t until_us = clock_read_us(CLOCK_MONOTONIC) + delay_us;
 	const struct timespec until = {.tv_sec = (time_t)(until_us / 1000000),
 				       .tv_nsec = (long)(until_us % 1000000) * 1000};
 
-	if (!s->stopping)
-		pthread_cond_timedwait(&s->wakeup, &s->lock, &until);
+	if (until_us == UINT64_MAX)
+		return pthread_cond_wait(condition, &s->lock) == 0;
+	return pthread_cond_timedwait(condition, &s->lock, &until) == 0;
 }
 
-/* Wait out the part of the interval above INTERVAL_MIN_US. A new job ends that wait. */
-static void wait_for_jobs(struct usage_sampler *s)
+/* Most jobs end before their first sample. */
+static void sample_regularly(struct usage_sampler *s)
 {
+	const uint64_t cpu_before_us = clock_read_us(CLOCK_THREAD_CPUTIME_ID);
+
+	sample_jobs(s, WALK_ALWAYS, INTERVAL_MIN_US / 2);
 	const struct usage_probe *youngest = LIST_FIRST(&s->probes);
+	const uint64_t now_us = monotonic_us();
 
-	s->waits_for_jobs = true;
-	if (youngest == NULL) {
-		pthread_cond_wait(&s->wakeup, &s->lock);
-	} else {
-		const uint64_t wanted_us = (clock_now_us() - youngest->started_us) / AGE_DIVISOR;
-		const uint64_t interval_us =
-			wanted_us < INTERVAL_MAX_US ? wanted_us : INTERVAL_MAX_US;
+	s->rested_us =
+		now_us + (clock_read_us(CLOCK_THREAD_CPUTIME_ID) - cpu_before_us) * REST_FACTOR;
+	s->due_us = UINT64_MAX;
+	if (youngest != NULL) {
+		const uint64_t wanted_us = (now_us - youngest->started_us) / AGE_DIVISOR;
 
-		if (interval_us > INTERVAL_MIN_US)
-			wait_us(s, interval_us - INTERVAL_MIN_US);
+		s->due_us = now_us + min_u64(max_u64(wanted_us, INTERVAL_MIN_US), INTERVAL_MAX_US);
 	}
-	s->waits_for_jobs = false;
+}
+
+static void answer_requests(struct usage_sampler *s)
+{
+	const uint64_t request_count = s->request_count;
+	const enum memory_walk walk = s->requested_walk;
+
+	s->requested_walk = WALK_NEAR_LIMIT;
+	sample_jobs(s, walk, 0);
+	s->answer_count = request_count;
+	pthread_cond_signal(&s->answer);
 }
 
 static void *thread_main(void *argument)
 {
 	struct usage_sampler *s = argument;
-	uint64_t rest_us = 0;
 
 	pthread_mutex_lock(&s->lock);
 	while (!s->stopping) {
-		wait_for_jobs(s);
-		wait_us(s, rest_us > INTERVAL_MIN_US ? rest_us : INTERVAL_MIN_US);
-		const uint64_t cpu_before_us = clock_read_us(CLOCK_THREAD_CPUTIME_ID);
+		const uint64_t due_us = max_u64(s->due_us, s->rested_us);
 
-		sample_all(s);
-		rest_us = (clock_read_us(CLOCK_THREAD_CPUTIME_ID) - cpu_before_us) * REST_FACTOR;
+		/* A shortage cannot wait. Checks of limits never stop coming, and have to. */
+		if (monotonic_us() >= due_us && s->requested_walk == WALK_NEAR_LIMIT)
+			sample_regularly(s);
+		else if (s->answer_count < s->request_count)
+			answer_requests(s);
+		else
+			(void)wait_until(s, &s->wakeup, due_us);
 	}
 	pthread_mutex_unlock(&s->lock);
 	return NULL;
@@ -193,10 +210,12 @@ struct usage_sampler *usage_sampler_open(void)
 	pthread_condattr_t attr;
 
 	LIST_INIT(&s->probes);
+	s->due_us = UINT64_MAX;
 	pthread_mutex_init(&s->lock, NULL);
 	pthread_condattr_init(&attr);
 	pthread_condattr_setclock(&attr, CLOCK_MONOTONIC);
 	pthread_cond_init(&s->wakeup, &attr);
+	pthread_cond_init(&s->answer, &attr);
 	pthread_condattr_destroy(&attr);
 	return s;
 }
@@ -211,6 +230,7 @@ void usage_sampler_close(struct usage_sampler *s)
 	if (s->has_thread)
 		pthread_join(s->thread, NULL);
 	pthread_cond_destroy(&s->wakeup);
+	pthread_cond_destroy(&s->answer);
 	pthread_mutex_destroy(&s->lock);
 	free(s);
 }
@@ -227,22 +247,52 @@ static void start_thread(struct usage_sampler *s)
 }
 
 struct usage_probe *usage_sampler_add(struct usage_sampler *s, const struct process_tree *tree,
-				      bool in_memory_cgroup)
+				      const struct memory_source *source)
 {
 	struct usage_probe *probe = must_calloc(1, sizeof(*probe));
 
 	probe->tree = *tree;
-	probe->in_memory_cgroup = in_memory_cgroup;
-	probe->started_us = clock_now_us();
+	probe->source = *source;
+	probe->started_us = monotonic_us();
 	pthread_mutex_lock(&s->lock);
 	LIST_INSERT_HEAD(&s->probes, probe, link);
 	s->count++;
-	if (s->waits_for_jobs)
+	if (s->due_us > probe->started_us + INTERVAL_MIN_US) {
+		s->due_us = probe->started_us + INTERVAL_MIN_US;
 		pthread_cond_signal(&s->wakeup);
+	}
 	pthread_mutex_unlock(&s->lock);
 	if (!s->has_thread)
 		start_thread(s);
 	return probe;
+}
+
+bool usage_sampler_refresh(struct usage_sampler *s, enum memory_walk walk, uint64_t timeout_us)
+{
+	bool has_time = s->has_thread;
+
+	pthread_mutex_lock(&s->lock);
+	const uint64_t since_us = s->busy_since_us != 0 ? s->busy_since_us : monotonic_us();
+
+	s->request_count++;
+	if (walk > s->requested_walk)
+		s->requested_walk = walk;
+	pthread_cond_signal(&s->wakeup);
+	while (has_time && s->answer_count < s->request_count)
+		has_time = wait_until(s, &s->answer, since_us + timeout_us);
+	const bool is_answered = s->answer_count == s->request_count;
+
+	pthread_mutex_unlock(&s->lock);
+	return is_answered;
+}
+
+uint64_t usage_sampler_memory(struct usage_sampler *s, const struct usage_probe *probe)
+{
+	pthread_mutex_lock(&s->lock);
+	const uint64_t bytes = probe->latest.memory;
+
+	pthread_mutex_unlock(&s->lock);
+	return bytes;
 }
 
 uint64_t usage_sampler_remove(struct usage_sampler *s, struct usage_probe *probe)

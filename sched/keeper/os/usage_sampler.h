@@ -1,14 +1,15 @@
-/* Samples the memory that all processes of each job use together.
+/* Measures the running jobs' memory (job_memory.h), and keeps their peaks.
  *
- * The kernel's own peaks do not serve: ru_maxrss is that of the largest single process, and
- * memory.peak includes the page cache. A sample comes from the cgroup v2 memory controller, or
- * else from /proc. Reading /proc can block on a job's address space, so a thread does the work. It
- * samples young jobs often and old ones rarely, and limits its own CPU time. */
+ * The kernel's own peaks do not serve: ru_maxrss is that of the largest single process, and it and
+ * memory.peak include file pages. Reading /proc can block on a job's address space, so a thread does
+ * the work. It samples young jobs often and old ones rarely, and limits its own CPU time. The keeper
+ * asks for a further sample when it has something to decide. */
 #pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "sched/keeper/os/job_memory.h"
 #include "sched/os/process_tree.h"
 
 struct usage_sampler;
@@ -18,9 +19,16 @@ struct usage_sampler *usage_sampler_open(void);
 /* All probes must have been removed. */
 void usage_sampler_close(struct usage_sampler *sampler);
 
-/* Start sampling a copy of `tree`. `in_memory_cgroup`: its cgroup has the v2 memory controller. */
+/* Start sampling a job. Copies the arguments. */
 struct usage_probe *usage_sampler_add(struct usage_sampler *sampler,
-				      const struct process_tree *tree, bool in_memory_cgroup);
+				      const struct process_tree *tree,
+				      const struct memory_source *source);
+/* Sample all jobs now, or for WALK_NEAR_LIMIT those with a limit. Returns false if the thread is still
+ * busy after `timeout_us`, of which its present work has used a part; the samples then arrive later. */
+bool usage_sampler_refresh(struct usage_sampler *sampler, enum memory_walk walk,
+			   uint64_t timeout_us);
+/* The latest sample in bytes, or 0. */
+uint64_t usage_sampler_memory(struct usage_sampler *sampler, const struct usage_probe *probe);
 /* Release the probe, and return its highest sample in bytes, or 0. */
 uint64_t usage_sampler_remove(struct usage_sampler *sampler, struct usage_probe *probe);
 /* The leader of the tree in which the latest sample saw this orphan, or 0. An orphan that has

@@ -39,7 +39,7 @@ static void sampler_remembers_every_orphan(void **state)
 	(void)state;
 	for (uint32_t i = 0; i < ORPHANS; i++)
 		orphans[i] = start_job_process();
-	struct usage_probe *probe = usage_sampler_add(sampler, &tree, false);
+	struct usage_probe *probe = usage_sampler_add(sampler, &tree, &(struct memory_source){0});
 
 	for (uint32_t round = 0; round < 100 && known < ORPHANS; round++) {
 		usleep(100000);

@@ -1,0 +1,302 @@
+/* Reads /proc/PID/status and /proc/PID/smaps (proc(5)). */
+#include "sched/keeper/os/job_memory.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/sysmacros.h>
+#include <unistd.h>
+
+#include "core/base/minmax.h"
+#include "core/base/must.h"
+#include "core/os/clock.h"
+#include "sched/keeper/os/tmpfs_files.h"
+#include "sched/os/cgroup.h"
+
+/* Before a job is walked again for its limit, this many times the last walk's duration pass. */
+#define REST_FACTOR 10u
+/* A job that seems idle can have used less than a clock tick to write a file. */
+#define IDLE_MAX_US UINT64_C(5000000)
+/* Page tables take 8 bytes for each 4 KiB. cgroup v1 does not list them. */
+#define PAGE_TABLE_DIVISOR 512u
+
+struct member {
+	struct procfs_process process;
+	bool borrows_memory; /* its parent's, between vfork and exec */
+	uint64_t anonymous;  /* also swapped out */
+	uint64_t duplicate;  /* the part of that which counts for other processes */
+	uint64_t shared;     /* all shared memory that it has mapped */
+	uint64_t own_shared; /* its part of the job's, except for what `files` counts */
+};
+
+struct activity {
+	uint64_t pid_sum, cpu_us, fault_count, resident;
+};
+
+struct job_memory {
+	const struct memory_source *source;
+	struct tmpfs_files *files;
+	struct member *members; /* sorted by pid */
+	uint32_t count;
+	bool has_forks;
+	struct activity activity;
+	uint64_t bytes, shared, measured_us;
+	struct {
+		struct activity activity;
+		uint64_t bytes, shared, rested_us;
+	} walked;
+};
+
+struct job_memory *job_memory_open(const struct memory_source *source)
+{
+	struct job_memory *m = must_calloc(1, sizeof(*m));
+
+	m->source = source;
+	m->files = tmpfs_files_open(source->workdir, source->started_wall_us);
+	return m;
+}
+
+void job_memory_close(struct job_memory *m)
+{
+	if (m == NULL)
+		return;
+	tmpfs_files_close(m->files);
+	free(m->members);
+	free(m);
+}
+
+static uint64_t difference(uint64_t a, uint64_t b)
+{
+	return a > b ? a - b : b - a;
+}
+
+static uint64_t find_kib(const char *text, const char *key)
+{
+	const char *found = strstr(text, key);
+
+	return found == NULL ? 0 : strtoull(found + strlen(key), NULL, 10) << 10;
+}
+
+/* --- The processes' counters --- */
+
+#define STATUS_MAX 65536u /* the list of groups comes first */
+
+static void read_counters(struct member *member)
+{
+	char status[STATUS_MAX];
+
+	procfs_read_text(member->process.pid, "status", status, sizeof(status));
+	member->anonymous = find_kib(status, "\nRssAnon:") + find_kib(status, "\nVmSwap:");
+	member->shared = find_kib(status, "\nRssShmem:");
+}
+
+/* Until a walk, a forked process is taken to share all that it can have inherited. */
+static uint64_t most_inherited(const struct member *member)
+{
+	char status[STATUS_MAX];
+
+	procfs_read_text(member->process.parent, "status", status, sizeof(status));
+	return min_u64(member->anonymous, find_kib(status, "\nVmHWM:"));
+}
+
+static void update_member(struct member *member, const struct member *earlier,
+			  const struct procfs_process *parent)
+{
+	const struct procfs_process *process = &member->process;
+
+	member->borrows_memory =
+		process->is_forked && parent != NULL && parent->resident == process->resident;
+	read_counters(member);
+	if (earlier != NULL && earlier->process.start_ticks == process->start_ticks &&
+	    earlier->process.is_forked == process->is_forked) {
+		member->duplicate = earlier->duplicate;
+		member->own_shared = earlier->own_shared;
+	} else if (process->is_forked) {
+		const bool is_orphan = parent == NULL || parent->mark != process->mark;
+
+		member->duplicate = is_orphan ? member->anonymous : most_inherited(member);
+	}
+}
+
+static void update_members(struct job_memory *m, const struct procfs_snapshot *processes,
+			   const void *mark, uint32_t count)
+{
+	struct member *members = must_calloc(count + 1, sizeof(*members)), *member = members;
+	uint32_t next = 0;
+
+	m->has_forks = false;
+	for (uint32_t i = 0; i < processes->count; i++) {
+		const struct procfs_process *process = &processes->items[i];
+
+		if (process->mark != mark)
+			continue;
+		while (next < m->count && m->members[next].process.pid < process->pid)
+			next++;
+		const bool is_known =
+			next < m->count && m->members[next].process.pid == process->pid;
+
+		member->process = *process;
+		update_member(member++, is_known ? &m->members[next] : NULL,
+			      procfs_find(processes, process->parent));
+		m->has_forks |= process->is_forked && !process->is_zombie;
+	}
+	free(m->members);
+	m->members = members;
+	m->count = count;
+}
+
+static void add_up(struct job_memory *m)
+{
+	uint64_t bytes = tmpfs_files_bytes(m->files);
+
+	m->shared = 0;
+	for (uint32_t i = 0; i < m->count; i++) {
+		const struct member *member = &m->members[i];
+
+		if (member->borrows_memory)
+			continue;
+		bytes += member->anonymous;
+		if (m->has_forks)
+			bytes -= min_u64(member->duplicate, member->anonymous);
+		bytes += min_u64(member->own_shared, member->shared);
+		m->shared += member->shared;
+	}
+	m->bytes = bytes + bytes / PAGE_TABLE_DIVISOR;
+}
+
+/* --- The walk --- */
+
+/* `header` is the first line of a mapping in smaps, and `fields` has its other lines. */
+static void add_mapping(struct job_memory *m, struct member *member, const char *header,
+			const char *fields)
+{
+	const uint64_t resident = find_kib(fields, "\nRss:"), share = find_kib(fields, "\nPss:");
+	unsigned long long inode;
+	unsigned major, minor;
+	char access[5];
+	int path_start;
+
+	if (sscanf(header, "%*x-%*x %4s %*x %x:%x %llu %n", access, &major, &minor, &inode,
+		   &path_start) != 4)
+		return;
+	if (access[3] == 'p') {
+		const double others = resident == 0 ? 0 : 1 - (double)share / (double)resident;
+
+		member->duplicate += (uint64_t)((double)find_kib(fields, "\nAnonymous:") * others) +
+				     find_kib(fields, "\nSwap:") - find_kib(fields, "\nSwapPss:");
+	} else if (access[1] == 'w' && share > 0) {
+		const struct shared_mapping mapping = {makedev(major, minor), inode,
+						       header + path_start, share};
+
+		member->own_shared +=
+			tmpfs_files_add_mapping(m->files, member->process.pid, &mapping);
+	}
+}
+
+/* A process that the keeper may not inspect keeps what its counters gave. */
+static void walk_member(struct job_memory *m, struct member *member)
+{
+	char *smaps = procfs_read_protected(member->process.pid, "smaps");
+	char *header = smaps;
+
+	if (smaps[0] != '\0')
+		member->duplicate = member->own_shared = 0;
+	/* Each mapping ends with a line of flags. */
+	for (char *flags; (flags = strstr(header, "\nVmFlags:")) != NULL;) {
+		char *fields = strchr(header, '\n'), *end = strchr(flags + 1, '\n');
+
+		if (end == NULL)
+			break;
+		*fields = *end = '\0';
+		add_mapping(m, member, header, fields + 1);
+		header = end + 1;
+	}
+	free(smaps);
+}
+
+static void walk_members(struct job_memory *m)
+{
+	const uint64_t cpu_before_us = clock_read_us(CLOCK_THREAD_CPUTIME_ID);
+
+	tmpfs_files_begin_walk(m->files);
+	for (uint32_t i = 0; i < m->count; i++) {
+		struct member *member = &m->members[i];
+
+		if (!member->borrows_memory && (m->has_forks || member->shared > 0))
+			walk_member(m, member);
+	}
+	/* The share of a process that has exited meanwhile may have been counted again for others. */
+	for (uint32_t i = 0; i < m->count; i++)
+		read_counters(&m->members[i]);
+	add_up(m);
+	m->walked.activity = m->activity;
+	m->walked.bytes = m->bytes;
+	m->walked.shared = m->shared;
+	m->walked.rested_us =
+		clock_now_us() +
+		(clock_read_us(CLOCK_THREAD_CPUTIME_ID) - cpu_before_us) * REST_FACTOR;
+}
+
+/* The counters miss the copy of a shared page, which takes a fault. */
+static bool may_be_above_limit(const struct job_memory *m)
+{
+	const uint64_t copied =
+		difference(m->activity.fault_count, m->walked.activity.fault_count) *
+		(uint64_t)sysconf(_SC_PAGESIZE);
+	const uint64_t most = max_u64(m->bytes, m->walked.bytes) + (m->has_forks ? copied : 0) +
+			      difference(m->shared, m->walked.shared);
+
+	return m->source->limit != 0 && most > m->source->limit;
+}
+
+static bool needs_walk(const struct job_memory *m, enum memory_walk walk, uint64_t now_us)
+{
+	const bool has_workdir = tmpfs_files_has_workdir(m->files);
+
+	if (!m->has_forks && m->shared == 0 && !has_workdir)
+		return false;
+	if (memcmp(&m->activity, &m->walked.activity, sizeof(m->activity)) == 0 && !has_workdir)
+		return false;
+	if (walk == WALK_ALWAYS ||
+	    (walk == WALK_FOR_SHARED && (m->shared != m->walked.shared || has_workdir)))
+		return true;
+	/* A job is killed only for a figure that a walk has just confirmed. */
+	return may_be_above_limit(m) &&
+	       (now_us >= m->walked.rested_us || m->bytes > m->source->limit);
+}
+
+uint64_t job_memory_measure(struct job_memory *m, const struct procfs_snapshot *processes,
+			    const void *mark, enum memory_walk walk)
+{
+	const uint64_t now_us = clock_now_us();
+	struct activity activity = {0};
+	uint32_t count = 0;
+
+	if (m->source->cgroup[0] != '\0') {
+		const uint64_t bytes = cgroup_memory_unreclaimable(m->source->cgroup);
+
+		return bytes + bytes / PAGE_TABLE_DIVISOR;
+	}
+	for (uint32_t i = 0; i < processes->count; i++) {
+		const struct procfs_process *process = &processes->items[i];
+
+		if (process->mark != mark)
+			continue;
+		count++;
+		activity.pid_sum += (uint64_t)process->pid;
+		activity.cpu_us += process->cpu_us;
+		activity.fault_count += process->fault_count;
+		activity.resident += process->resident;
+	}
+	if (memcmp(&activity, &m->activity, sizeof(activity)) != 0 ||
+	    tmpfs_files_bytes(m->files) > 0 || now_us >= m->measured_us + IDLE_MAX_US) {
+		m->activity = activity;
+		m->measured_us = now_us;
+		update_members(m, processes, mark, count);
+		tmpfs_files_update(m->files, processes, mark);
+		add_up(m);
+	}
+	if (needs_walk(m, walk, now_us))
+		walk_members(m);
+	return m->bytes;
+}

@@ -1,0 +1,34 @@
+/* Measures the memory that a job holds: its anonymous and shared memory, memfds and tmpfs files, each
+ * page once, and with what is swapped out. File pages that the kernel can reclaim do not count.
+ *
+ * A memory cgroup has that figure. Without one it comes from /proc, where only a walk of the page
+ * tables tells which pages are shared. That is slow for a large job, so between walks the figure
+ * follows the processes' counters. What cannot be attributed to the job is left out. */
+#pragma once
+
+#include "core/base/limits.h"
+#include "sched/os/procfs.h"
+
+/* Where to look for a job's memory. */
+struct memory_source {
+	char cgroup[KEEPER_TEXT_MAX];  /* its own memory cgroup, or "" */
+	char workdir[KEEPER_TEXT_MAX]; /* "" unless it is private */
+	uint64_t started_wall_us;      /* by the coarse clock, which gives files their times */
+	uint64_t limit;                /* bytes; 0: none, or the kernel enforces it */
+};
+
+/* When a walk is worth its cost. None is made for a job that has not changed. */
+enum memory_walk {
+	WALK_NEAR_LIMIT, /* if it may have passed its limit */
+	WALK_FOR_SHARED, /* also if it has mapped other shared memory */
+	WALK_ALWAYS,
+};
+
+struct job_memory;
+
+/* Borrows `source`. */
+struct job_memory *job_memory_open(const struct memory_source *source);
+void job_memory_close(struct job_memory *memory);
+/* Returns bytes. The job's processes are those with this `mark`. May block on their address spaces. */
+uint64_t job_memory_measure(struct job_memory *memory, const struct procfs_snapshot *processes,
+			    const void *mark, enum memory_walk walk);
