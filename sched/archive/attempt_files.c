@@ -169,8 +169,9 @@ static bool write_results(struct submitted_files *files, struct earlier_results 
 	struct results_writer *writer = results_writer_open(FILES_RESULTS_FD);
 	struct uploaded_files uploaded;
 	const struct bytes required = files->plan->required;
-	const struct result_sources sources = {patterns, &uploaded, earlier, files->link_copies,
-					       required};
+	const struct result_sources sources = {patterns, &uploaded,
+					       earlier,  files->link_copies,
+					       required, files->image->reference != NULL};
 	/* A reader takes an empty list for a damaged one. */
 	const struct bytes footer_patterns = required.len > 0 ? required : BYTES(".\n");
 	struct results_summary summary;
@@ -237,7 +238,7 @@ static void save_checkpoint(void)
 	struct uploaded_files uploaded;
 	const struct checkpoint_results results = {
 		.sources = {plan->download, &uploaded, submitted.earlier, submitted.link_copies,
-			    plan->required},
+			    plan->required, submitted.image->reference != NULL},
 		.kill_time_us = kill_time_us};
 
 	uploaded_files_init(&uploaded);

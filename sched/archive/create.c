@@ -43,7 +43,7 @@ struct creator {
 	bool adds_unchanged;                   /* only those files; otherwise only the rest */
 	enum link_copies link_copies;
 	struct bytes link_patterns; /* all download patterns */
-	bool is_target_written;     /* the current file stands for a link, and is newer than that */
+	bool is_confined;           /* see struct result_sources */
 	const int *linked_fd;  /* if set, the current file is read from it, and not from its path */
 	const char *filter;    /* a download pattern that names must match, or NULL */
 	bool names_inputs;     /* the current pattern asks for them */
@@ -302,8 +302,7 @@ static bool is_wanted_result(const struct creator *c, const FTSENT *file, const 
 		return false;
 	if (!c->names_inputs && uploaded_files_is_input(c->uploaded, name, file->fts_info == FTS_D))
 		return false;
-	const bool is_unchanged =
-		uploaded && uploaded->unchanged && !uploaded->is_input && !c->is_target_written;
+	const bool is_unchanged = uploaded && uploaded->unchanged && !uploaded->is_input;
 
 	/* An unreadable directory may contain matches. */
 	return is_unchanged == c->adds_unchanged &&
@@ -438,15 +437,6 @@ static bool was_uploaded(const struct creator *c, const char *name)
 	return c->uploaded && uploaded_files_find(c->uploaded, name);
 }
 
-/* An uploaded link is as it was even if the job has written through it. Its target was not compared
- * with the upload, which gave it an older time than that at which it created the link. */
-static bool is_written_since(const struct stat *target, const struct stat *link)
-{
-	return target->st_mtime != link->st_ctime
-		       ? target->st_mtime > link->st_ctime
-		       : target->st_mtim.tv_nsec >= link->st_ctim.tv_nsec;
-}
-
 /* Directories are copied only for the outermost link, which rules out cycles. */
 static bool visit_link(struct creator *c, const FTSENT *link, const char *name,
 		       bool may_be_directory)
@@ -469,11 +459,7 @@ static bool visit_link(struct creator *c, const FTSENT *link, const char *name,
 	if (fd < 0)
 		return read_failed(c, link->fts_path, errno);
 	snprintf(path, sizeof(path), "%s", name);
-	c->is_target_written = !is_directory && is_written_since(&st, link->fts_statp);
-	const bool ok = visit_linked(c, fd, path, 0);
-
-	c->is_target_written = false;
-	return ok;
+	return visit_linked(c, fd, path, 0);
 }
 
 static bool may_copy_target(const struct creator *c, const FTSENT *file, const char *name)
@@ -628,6 +614,23 @@ static void glob_closedir(void *directory)
 	closedir(directory);
 }
 
+/* A download path is followed through links. Outside the job's directory, a confined command meant its
+ * own files, and must not get the worker's. */
+static bool add_match(struct creator *c, char *path)
+{
+	struct link_target target;
+
+	if (!c->is_confined || access(path, F_OK) != 0 || link_target_find(path, &target))
+		return add_tree(c, path);
+	if (!c->written) {
+		report("cannot save %s: a link leads out of the job's directory; copy the file "
+		       "instead",
+		       path);
+		c->incomplete = true;
+	}
+	return true;
+}
+
 /* glob() expands a pattern up to its first `**`, and the walk filters what is below. */
 static bool add_matches(struct creator *c, struct bytes pattern)
 {
@@ -656,7 +659,7 @@ static bool add_matches(struct creator *c, struct bytes pattern)
 		/* `.*` also matches `.` and `..`. */
 		if (hidden_prefix_len(path) == 0 &&
 		    (strcmp(basename(path), ".") != 0 || strcmp(text, ".") == 0))
-			ok = add_tree(c, path);
+			ok = add_match(c, path);
 	}
 	c->filter = NULL;
 	globbing = NULL;
@@ -697,6 +700,7 @@ static bool add_changed_results(struct creator *c, const struct result_sources *
 	c->uploaded = sources->uploaded;
 	c->link_copies = sources->link_copies;
 	c->link_patterns = sources->patterns;
+	c->is_confined = sources->is_confined;
 	return add_earlier_results(c, sources) && add_results(c, sources->patterns);
 }
 

@@ -33,6 +33,8 @@ struct result_sources {
 	struct earlier_results earlier;
 	enum link_copies link_copies;
 	struct bytes required; /* the patterns that are not optional */
+	/* The command saw other files outside the job's directory, as in a container. */
+	bool is_confined;
 };
 
 struct results_summary {
