@@ -61,6 +61,7 @@
 #include "sched/director/control/workers/reboots.h"
 #include "sched/director/control/workers/reports.h"
 #include "sched/director/control/workers/scheduler_records.h"
+#include "sched/director/control/workers/slot_limits.h"
 #include "sched/director/control/workers/windows.h"
 #include "sched/director/control/workers/worker_admin.h"
 #include "sched/director/control/workers/worker_expiry.h"
@@ -153,6 +154,7 @@ static const struct row {
 	{&job_watch_module, TURN_SERVING, 170},
 	{&job_attempts_module, TURN_SERVING, 90},
 	{&failing_workers_module, TURN_SERVING, 250},
+	{&slot_limits_module, TURN_SERVING, 255},
 	{&retry_waits_module, TURN_SERVING, NO_RANK},
 	{&confirmed_timeouts_module, TURN_SERVING, NO_RANK},
 	{&deferred_actions_module, TURN_SERVING, 140},

@@ -18,6 +18,8 @@ static const struct cause_rule rules[ATTEMPT_CAUSE_COUNT] = {
 	[ATTEMPT_DRAINED]       = {false, true,  false, false, END_CAUSE_WORKER,        SLURM_NODE_FAIL,     "NodeDown"},
 	[ATTEMPT_LOST]          = {false, true,  true,  false, END_CAUSE_WORKER,        SLURM_NODE_FAIL,     "NodeDown"},
 	[ATTEMPT_PREEMPTED]     = {false, true,  false, false, END_CAUSE_NONE,          SLURM_PENDING,       "None"},
+	/* on_lost applies, and sched/job/shortages.h has the limit. */
+	[ATTEMPT_SHORTAGE]      = {false, true,  false, false, END_CAUSE_WORKER,        SLURM_NODE_FAIL,     "NodeDown"},
 };
 /* clang-format on */
 
@@ -37,13 +39,16 @@ enum attempt_cause cause_of_failure(enum end_reason reason, int32_t code, int32_
 		return ATTEMPT_TIMEOUT;
 	if (reason == END_REASON_OUT_OF_MEMORY)
 		return ATTEMPT_OUT_OF_MEMORY;
+	if (reason == END_REASON_SHORTAGE)
+		return ATTEMPT_SHORTAGE;
 	return signal > 0 ? ATTEMPT_SIGNAL : ATTEMPT_EXIT_CODE;
 }
 
-/* From the end, so that a worker's error counts as a loss. */
 enum attempt_cause cause_of_job_end(enum end_cause end)
 {
-	for (uint32_t cause = ATTEMPT_CAUSE_COUNT; cause-- > 0;)
+	if (end == END_CAUSE_WORKER)
+		return ATTEMPT_LOST;
+	for (uint32_t cause = 0; cause < ATTEMPT_CAUSE_COUNT; cause++)
 		if (rules[cause].end_cause == end)
 			return (enum attempt_cause)cause;
 	return ATTEMPT_EXIT_CODE;

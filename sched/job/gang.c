@@ -105,7 +105,7 @@ static void describe_failure(struct job *job, const struct job *view)
 {
 	/* For these, a client names the task from the step results. */
 	if (view->end_reason == END_REASON_NONE || view->end_reason == END_REASON_TIMEOUT ||
-	    view->end_reason == END_REASON_OUT_OF_MEMORY)
+	    view->end_reason == END_REASON_OUT_OF_MEMORY || view->end_reason == END_REASON_SHORTAGE)
 		job_copy_reason(job, view);
 	else
 		job_explain(job, "task %u: %.110s", view->step, view->reason);
@@ -118,7 +118,8 @@ static void end_attempt(struct job *job, const struct parallel_step *tasks, uint
 {
 	bool finished_first = job->preempted && job->state == JOB_ABORTING;
 	const bool restarts = job->restart_pending;
-	const bool retries = job->failed_tries < job_spec_step(&job->spec, 0).retries;
+	const bool retries = job->failed_tries < job_spec_step(&job->spec, 0).retries &&
+			     job->end_reason != END_REASON_SHORTAGE;
 
 	job->parallel_steps = (struct bytes){0};
 	job->restart_pending = false;
@@ -130,8 +131,10 @@ static void end_attempt(struct job *job, const struct parallel_step *tasks, uint
 		job->exit_code = job->signal = 0;
 		(void)job_advance(job, job_spec_task_count(&job->spec), "", stamp_us);
 	} else if (job->state == JOB_ABORTING && job->requeue) {
-		if (!job->preempted)
+		if (!job->preempted) {
 			job->losses = (struct job_losses){0};
+			job->shortages = (struct job_shortages){0};
+		}
 		job_finish_requeue(job);
 	} else if (job->state != JOB_FAILING ||
 		   (!restarts && (!retries || job->losses.limit_reached))) {
@@ -157,7 +160,7 @@ static bool is_yielding(const struct job *job)
 	if (job->state == JOB_ABORTING)
 		return job->preempted;
 	return job->state == JOB_FAILING && job->restart_pending &&
-	       job->losses.last_attempt != job->attempt;
+	       job->losses.last_attempt != job->attempt && job->end_reason != END_REASON_SHORTAGE;
 }
 
 /* No task starts before all have their image, and no Slurm script before all nodes have joined. For
@@ -186,6 +189,7 @@ static void merge_totals(struct job *job, const struct job *view)
 {
 	job->usage = view->usage;
 	job->losses = view->losses;
+	job->shortages = view->shortages;
 	job->results = view->results;
 	job->rejections = MAX(job->rejections, view->rejections);
 	if (view->step != 0)
@@ -201,6 +205,7 @@ static void merge_view(struct job *job, struct parallel_step *tasks, const struc
 		       bool has_result)
 {
 	const bool was_lost = view->losses.count > job->losses.count;
+	const bool was_short = view->shortages.count > job->shortages.count;
 	const bool is_interrupted = job->state == JOB_CANCELLING || job->state == JOB_ABORTING;
 	const bool has_timed_out =
 		job->state == JOB_FAILING && job->end_reason == END_REASON_TIMEOUT;
@@ -227,6 +232,10 @@ static void merge_view(struct job *job, struct parallel_step *tasks, const struc
 		job->restart_pending = true;
 		describe_failure(job, view);
 		job->exit_code = EXIT_RUN_FAILED;
+	} else if (job->state == JOB_FAILING && job->end_reason == END_REASON_NONE && was_short) {
+		/* A task that noticed this may have reported first. */
+		job->restart_pending = job_restarts_after_shortage(job);
+		describe_failure(job, view);
 	} else if (job->state == JOB_FAILING && job->end_reason == END_REASON_NONE &&
 		   view->end_reason == END_REASON_OUT_OF_MEMORY) {
 		describe_failure(job, view); /* a task that noticed this may have reported first */

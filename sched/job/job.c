@@ -402,6 +402,11 @@ bool job_restarts_when_lost(const struct job *job)
 	return job->spec.on_lost == ON_LOST_RESTART && !job->losses.limit_reached;
 }
 
+bool job_restarts_after_shortage(const struct job *job)
+{
+	return job->spec.on_lost == ON_LOST_RESTART && job_shortages_allow_restart(job->shortages);
+}
+
 static void fail_lost_job(struct job *job, const char *reason, uint64_t stamp_us)
 {
 	job_fail(job, reason, stamp_us);
@@ -490,6 +495,22 @@ uint64_t job_retry_backoff_us(const struct job *job)
 	return backoff_nth(first_ms, job->failed_tries - 1, STEP_BACKOFF_MAX_MS) * UINT64_C(1000);
 }
 
+static bool waits_after_shortage(const struct job *job)
+{
+	return job->end_reason == END_REASON_SHORTAGE && !job->is_step_view;
+}
+
+bool job_has_start_delay(const struct job *job)
+{
+	return job->failed_tries > 0 || waits_after_shortage(job);
+}
+
+uint64_t job_start_delay_us(const struct job *job)
+{
+	return waits_after_shortage(job) ? job_shortages_delay_us(job->shortages)
+					 : job_retry_backoff_us(job);
+}
+
 bool job_retry_may_move(const struct job *job)
 {
 	if (job->spec.affinity[0])
@@ -560,6 +581,18 @@ static const char *limit_note(enum attempt_cause cause)
 	return cause == ATTEMPT_OUT_OF_MEMORY ? " (out of memory)" : "";
 }
 
+/* A task or a parallel step is scheduled only for a retry, so it waits only for a slot. */
+static void requeue_after_shortage(struct job *job, const char *reason)
+{
+	if (job->state == JOB_STOPPING)
+		unassign(job, JOB_STOPPED);
+	else if (job_shortages_delay_us(job->shortages) > 0 && !job->is_step_view)
+		unassign(job, JOB_SCHEDULED);
+	else
+		unassign(job, JOB_QUEUED);
+	job_set_reason(job, END_REASON_SHORTAGE, reason);
+}
+
 /* Handle a failed step. Returns true if the retry starts at once on the same worker. */
 static bool retry_or_fail_step(struct job *job, const struct attempt_report *report,
 			       uint64_t stamp_us)
@@ -571,6 +604,14 @@ static bool retry_or_fail_step(struct job *job, const struct attempt_report *rep
 	struct job_step step = job_spec_step(&job->spec, job->step);
 	char label[STEP_LABEL_MAX];
 
+	if (report->end_reason == END_REASON_SHORTAGE) {
+		job->shortages.count++;
+		job->shortages.lone_count += job->ran_alone;
+	}
+	if (cause == ATTEMPT_SHORTAGE && job_restarts_after_shortage(job)) {
+		requeue_after_shortage(job, report->reason);
+		return false;
+	}
 	if (job->failed_trial && !job_spec_is_gang(&job->spec))
 		job_spare_last_retry(job);
 	if (!cause_rule(cause)->uses_retry || job->failed_tries >= step.retries ||
@@ -760,8 +801,8 @@ void job_resume(struct job *job)
 		job_transition(job, JOB_EXECUTING);
 		return;
 	}
-	if (job->failed_tries > 0)
-		job->due_us = 0; /* resuming skips the rest of the retry backoff */
+	if (job->failed_tries > 0 || job->shortages.count > 0)
+		job->due_us = 0; /* resuming skips the rest of the backoff */
 	if (job_must_wait(job)) {
 		job_transition(job, JOB_PENDING);
 		set_reason(job, "");

@@ -26,6 +26,7 @@
 #include "sched/job/job_state.h"
 #include "sched/job/records/step_results.h"
 #include "sched/job/records/unpacked_files.h"
+#include "sched/job/shortages.h"
 #include "sched/job/spec/spec.h"
 #include "sched/proto/messages/worker_protocol.h"
 
@@ -76,6 +77,7 @@ struct job {
 	bool fits_workers; /* its running attempts were not oversize when they were assigned */
 	struct resource_usage usage; /* CPU time of all reported attempts, and their highest peak */
 	struct job_losses losses;    /* since submission or the last `job retry` */
+	struct job_shortages shortages; /* likewise */
 
 	struct bytes history; /* see sched/job/records/attempt_history.h */
 	uint64_t ready_us;    /* when it could first start, if that was not at its submission */
@@ -118,6 +120,7 @@ struct job {
 	bool was_drained;  /* not stored: job_mark_drained() has just ended its attempt */
 	bool was_given_back; /* not stored: just refused for a fault of the worker, or during a stop */
 	bool failed_trial; /* not stored: the attempt that has just failed tried a paused worker */
+	bool ran_alone; /* not stored: no other job ran beside the attempt that a shortage has stopped */
 	bool tracks_results; /* not stored: the next step result is to say what was saved */
 	bool ended_first;    /* not stored: this task's command ended before the job was stopped */
 	struct output_gaps gaps; /* not stored: of the attempt that has just ended */
@@ -184,6 +187,8 @@ enum job_loss {
 /* Count the loss of the current attempt against `limit` (0: none). Call before job_mark_lost(). */
 void job_count_loss(struct job *job, uint32_t limit);
 bool job_restarts_when_lost(const struct job *job);
+/* Whether the shortage that has just been counted lets the job start again. */
+bool job_restarts_after_shortage(const struct job *job);
 /* Apply `on_lost` after an attempt has certainly ended without a result, or the worker with the
  * shared workdir was lost. A restart begins at the current step if the workdir remains, otherwise
  * at the first. */
@@ -196,7 +201,7 @@ void job_mark_drained(struct job *job, const struct attempt_report *report, cons
 bool job_workdir_is_lost(const struct job *job);
 /* Apply the result of the current attempt; the job borrows from `report`. Returns true if the same
  * worker should now start job_attempt(). If the job becomes scheduled, the caller must set `due_us`
- * from job_retry_backoff_us(). */
+ * from job_start_delay_us(). */
 bool job_finish_attempt(struct job *job, const struct attempt_report *report, uint64_t stamp_us,
 			struct buffer *scratch);
 /* The same for the view of a gang's task, except that the caller stores the step's result. */
@@ -259,6 +264,9 @@ struct bytes job_step_constraints(const struct job *job, uint32_t step);
 void job_spare_last_retry(struct job *job);
 /* Delay before the next try of the current step. Requires failed_tries > 0. */
 uint64_t job_retry_backoff_us(const struct job *job);
+/* Whether a scheduled job waits after a failed try or a shortage, and for how long. */
+bool job_has_start_delay(const struct job *job);
+uint64_t job_start_delay_us(const struct job *job);
 /* True unless a shared workdir or affinity ties a retry of the current step to its worker. */
 bool job_retry_may_move(const struct job *job);
 /* Where the last recorded attempt of the current step failed, or id_none if it did not. For a

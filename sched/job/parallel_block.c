@@ -143,6 +143,7 @@ void parallel_merge_step(struct job *job, const struct job *view, uint64_t stamp
 	job->attempt = view->last_attempt;
 	job->usage = view->usage;
 	job->losses = view->losses;
+	job->shortages = view->shortages;
 	job->results = view->results;
 	job->step_results = view->step_results;
 	job->workdir_worker = view->workdir_worker;

@@ -28,8 +28,9 @@
 #define SCHEMA_OLDEST  9u  /* the version that the previous release writes */
 #define SCHEMA_LATEST  10u /* the highest that this build supports */
 /* The first release that supports each version from SCHEMA_OLDEST on. */
-#define SCHEMA_RELEASES [SCHEMA_OLDEST] = RELEASE_OLDEST_PEER, [10] = "0.7.0"
+#define SCHEMA_RELEASES       [SCHEMA_OLDEST] = RELEASE_OLDEST_PEER, [10] = "0.7.0"
 
+#define SCHEMA_SHORTAGES      10u /* a job that is stopped for a shortage is queued again */
 #define SCHEMA_OUTPUT_VERDICT 10u /* a job fails without its declared outputs; optional outputs */
 #define SCHEMA_STANDARD_INPUT 10u /* a job's standard input is streamed to it, or withheld */
 

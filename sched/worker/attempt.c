@@ -692,6 +692,10 @@ static void start_attempt(struct worker *w, struct spool_entry *entry, uint64_t 
 		attempt_give_back(w, entry, full_disk_reason(w), outbox);
 		return;
 	}
+	if (!entry->noop && w->keeper_status.is_short_of_memory && !entry->ignores_full_disk) {
+		attempt_give_back(w, entry, "its memory has run out", outbox);
+		return;
+	}
 	if (!entry->noop) {
 		keeper_client_spawn(w, entry, outbox);
 		return;

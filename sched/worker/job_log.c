@@ -28,6 +28,8 @@ static const char *cause_name(const struct spool_entry *entry)
 		return "aborted";
 	case END_REASON_PREEMPTED:
 		return "preempted";
+	case END_REASON_SHORTAGE:
+		return "shortage";
 	default:
 		break;
 	}

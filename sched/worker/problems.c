@@ -135,6 +135,8 @@ static void list_keeper(const struct worker *w, struct problem_list *list)
 				  w->keeper_is_outdated
 					  ? "it takes no new jobs: " KEEPER_OUTDATED_REASON
 					  : "");
+	if (w->keeper_status.is_short_of_memory)
+		problem_add_plain(list, PROBLEM_MEMORY_FULL, "");
 	if (!id_is_none(w->keeper_status.stuck_job))
 		problem_add(list, PROBLEM_JOB_UNKILLABLE, "",
 			    "job %.8s has ended, but a process of it has outlived SIGKILL",

@@ -16,6 +16,7 @@
 #include "test/sim/sim.h"
 #include "test/sim/uploads.h"
 #include "test/sim/usage.h"
+#include "test/sim/shortages.h"
 
 #define HOP_US   60u
 #define BIRTH_US 2000u
@@ -235,6 +236,24 @@ static bool pass_parts(void *context, int32_t pid, uint32_t count)
 }
 
 /* It has called exec, or could not. */
+static void execute_effects(struct sim *s, struct host *h);
+
+/* As the real keeper does, this may choose a job that is already being stopped. */
+static void stop_for_shortage(struct sim *s, struct host *h)
+{
+	struct household *w = h->household;
+
+	if (!w->keeper || w->children == 0 || !shortages_occur(s, w->children))
+		return;
+	const struct child *c = &w->child[rng_below(&s->rng, w->children)];
+
+	if (!c->runs || c->is_saving)
+		return;
+	(void)keeper_evict(w->keeper, c->pid, END_REASON_SHORTAGE,
+			   "stopped: its worker ran out of memory", w->outbox);
+	execute_effects(s, h);
+}
+
 static void begun(struct sim *s, struct host *h, int32_t pid)
 {
 	struct household *w = h->household;
@@ -252,6 +271,7 @@ static void begun(struct sim *s, struct host *h, int32_t pid)
 		run_command(s, h, c);
 	}
 	step(s, h, &e);
+	stop_for_shortage(s, h);
 }
 
 static void kill_child(struct sim *s, struct host *h, int32_t pid, int number)

@@ -1,5 +1,5 @@
 /* sim --seed N [--seeds COUNT] [--hosts N] [--schedulers N] [--seconds T] [--faults] [--picky] [--loud]
- *     [--store embedded|etcd|dynamodb] [--secure] [--refusals] [--restarts]
+ *     [--store embedded|etcd|dynamodb] [--secure] [--refusals] [--restarts] [--shortages]
  *                       --refusals adds keepers that refuse their agents to --faults
  *                       --restarts restarts agents just as they are assigned a job
  * sim --mix             each seed draws its own features and kinds of faults
@@ -46,6 +46,7 @@
 #include "test/sim/sharing.h"
 #include "test/sim/sim.h"
 #include "test/sim/uploads.h"
+#include "test/sim/shortages.h"
 
 struct wish {
 	bool mix, scramble;
@@ -57,7 +58,7 @@ struct wish {
 	bool cuts;
 	bool clocks;
 	uint64_t seed, seeds, hosts, schedulers, seconds;
-	bool faults, loud, twice, picky, gangs, refusals, restarts;
+	bool faults, loud, twice, picky, gangs, refusals, restarts, shortages;
 	bool unsized; /* no job reserves resources */
 	bool secure;
 	uint32_t owners;   /* who get limits; 0 for one without */
@@ -110,6 +111,7 @@ static bool life_of_a_cluster(const struct wish *w, uint64_t seed, uint64_t *has
 		reservations_vary(s);
 	if (w->owners)
 		owners_open(s, w->owners, NULL);
+	s->has_shortages = w->shortages;
 	s->wish.picky = w->picky;
 	s->wish.gangs = w->gangs;
 	for (uint32_t i = 0; i < s->hosts && w->picky; i++)
@@ -179,6 +181,11 @@ static int many_lives(const struct wish *w)
 	}
 	printf("sim: %llu passed, %llu failed\n", (unsigned long long)(w->seeds - failed),
 	       (unsigned long long)failed);
+	if (w->shortages) {
+		printf("sim: %llu stops for a shortage were recorded\n",
+		       (unsigned long long)shortages_recorded_count());
+		failed += shortages_recorded_count() == 0;
+	}
 	if (w->restarts && w->gangs) {
 		printf("sim: %llu tasks were given back and sent again\n",
 		       (unsigned long long)restarts_resumed_count());
@@ -348,7 +355,7 @@ static int mixed_seeds(const struct wish *w)
 {
 	if (w->store || w->secure || w->gangs || w->picky || w->owners || w->uploads ||
 	    w->results || w->retention || w->checkpoints || w->clocks || w->refusals ||
-	    w->restarts) {
+	    w->restarts || w->shortages) {
 		fprintf(stderr, "sim: with --mix, the seed chooses the features and the store\n");
 		return 64;
 	}
@@ -422,6 +429,8 @@ int main(int argc, char **argv)
 			w.refusals = true;
 		else if (!strcmp(word, "--restarts"))
 			w.restarts = true;
+		else if (!strcmp(word, "--shortages"))
+			w.shortages = true;
 		else if (!strcmp(word, "--secure"))
 			w.secure = true;
 		else if (!strcmp(word, "--rights"))

@@ -221,6 +221,7 @@ struct sim {
 	struct rng duty_rng;    /* duty.c */
 	struct rng refusal_rng; /* chaos.c */
 	struct restarts restarts;
+	bool has_shortages; /* shortages.c */
 	uint32_t change;
 	struct id lost_node; /* the scheduler that died or lost its disk, if any */
 	uint64_t chaos_gap_us;

@@ -27,6 +27,7 @@
 #include "test/sim/scramble.h"
 #include "test/sim/sim.h"
 #include "test/sim/usage.h"
+#include "test/sim/shortages.h"
 
 #define COMPARE_EVERY 16  /* positions between comparisons of the whole map */
 #define CODE_LOST     137 /* as if SIGKILL had ended it */
@@ -466,6 +467,7 @@ static void check_record(struct sim *s, struct bytes key, struct bytes value, bo
 		return;
 	after_changed(s, &was, &is);
 	restarts_check_record(s, &was, &is);
+	shortages_check_record(s, &was, &is);
 	if (job_is_array(&is)) {
 		array_changed(s, &was, &is);
 		return;

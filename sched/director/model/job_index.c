@@ -250,7 +250,7 @@ static void copy_from_record(struct job_index *index, struct job_entry *entry,
 			   : entry->own_placement   ? id_none
 						    : job->workdir_worker;
 	entry->has_workdir = job->workdir_attempt > 0;
-	entry->is_retry = job->failed_tries > 0;
+	entry->is_retry = job_has_start_delay(job);
 	entry->replicate = job->spec.replicate;
 	entry->has_checkpoint = job->spec.checkpoint[0] != '\0';
 	entry->has_affinity = job->spec.affinity[0] != '\0';

@@ -80,7 +80,7 @@ struct job_entry {
 	uint8_t ending;   /* enum ending */
 	bool ended;
 	bool has_workdir;    /* the job has a shared workdir */
-	bool is_retry;       /* the current step has failed before */
+	bool is_retry;       /* see job_has_start_delay() */
 	bool pinned;         /* in the `pinned_jobs` of worker_id */
 	bool own_placement;  /* see job_step_has_own_placement */
 	bool stale;          /* assigned before its worker was removed and registered again */

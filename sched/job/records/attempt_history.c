@@ -17,6 +17,7 @@ const char *const attempt_cause_names[] = {
 	[ATTEMPT_DRAINED] = "drained",
 	[ATTEMPT_LOST] = "lost",
 	[ATTEMPT_PREEMPTED] = "preempted",
+	[ATTEMPT_SHORTAGE] = "shortage",
 	[ATTEMPT_CAUSE_COUNT] = NULL,
 };
 

@@ -40,7 +40,7 @@ static bool retry_delay_is_inflated(const struct director *d, const struct job_e
 	struct job job;
 
 	return entry->is_retry && txn_read_job(d, entry, &job) == OK &&
-	       job.due_us > d->wall_us + job_retry_backoff_us(&job) + CLOCK_SLACK_US;
+	       job.due_us > d->wall_us + job_start_delay_us(&job) + CLOCK_SLACK_US;
 }
 
 void job_timers_job_committed(struct director *d, const struct job_entry *entry)

@@ -54,7 +54,7 @@ struct pending_batch *steps_finish_attempt(struct director *d, struct job_entry 
 		job->worker_boot = worker->boot;
 	/* Timers follow the wall clock; txn_stamp() can be ahead of it. */
 	if (job->state == JOB_SCHEDULED)
-		job->due_us = d->wall_us + job_retry_backoff_us(job);
+		job->due_us = d->wall_us + job_start_delay_us(job);
 	struct pending_batch *batch = txn_stage_job(d, entry, job);
 	if (continues)
 		pending_batch_on_commit(batch,
@@ -105,6 +105,7 @@ static bool workdir_is_lost(const struct director *d, const struct job *job)
 void steps_retry_job(struct director *d, struct job *job)
 {
 	job->losses = (struct job_losses){0};
+	job->shortages = (struct job_shortages){0};
 	result_retention_record_retry(d, job);
 	/* Any step may be the one that should have written the missing file. */
 	if (workdir_is_lost(d, job) || job->end_reason == END_REASON_MISSING_OUTPUT)

@@ -21,6 +21,7 @@
 #include "sched/director/control/role/schema_upgrade.h"
 #include "sched/director/control/workers/failing_workers.h"
 #include "sched/director/control/workers/preassign.h"
+#include "sched/director/control/workers/slot_limits.h"
 #include "sched/director/control/workers/worker_admin.h"
 #include "sched/director/control/workers/worker_command.h"
 #include "sched/proto/end_reason.h"
@@ -36,7 +37,7 @@ struct reports_state {
 	uint32_t deferred_count;
 };
 
-/* Below that level, a job's record can hold neither the gaps nor the verdict. */
+/* Leaves out what a job's record cannot hold at the state's level. */
 static enum err decode_report(const struct director *d, struct bytes body,
 			      struct attempt_report *out)
 {
@@ -44,6 +45,9 @@ static enum err decode_report(const struct director *d, struct bytes body,
 
 	if (!schema_upgrade_reached(d, SCHEMA_OUTPUT_VERDICT))
 		out->gaps = (struct output_gaps){0};
+	if (err == OK && out->end_reason == END_REASON_SHORTAGE &&
+	    !schema_upgrade_reached(d, SCHEMA_SHORTAGES))
+		out->end_reason = END_REASON_OTHER;
 	return err;
 }
 
@@ -120,6 +124,8 @@ static void record_result(struct director *d, struct job_entry *entry,
 		return;
 	if (image_pin_intercept_report(d, entry, &job, report, peer))
 		return;
+	job.ran_alone = report->end_reason == END_REASON_SHORTAGE &&
+			slot_limits_count_neighbours(entry) == 0;
 	job.failed_trial = failing_workers_observe(d, entry, &job, report);
 	result_retention_record_report(&job, report);
 	retry_waits_observe_end(entry, may_seek_room(&job, report));
@@ -246,6 +252,8 @@ static void handle_current_attempt(struct director *d, struct job_entry *entry,
 		delivery_move(entry, DELIVERY_UNCONFIRMED);
 	if (job_entry_is_stale(entry))
 		return; /* the worker resends it until an operator restores or discards the job */
+	if (report->end_reason == END_REASON_SHORTAGE && !entry->has_vacated)
+		slot_limits_observe_shortage(d, entry);
 	if (checkpoints_delay_report(d, entry, report)) {
 		entry->save_failure = report->save_failure & 3u;
 		result_copies_queue_checkpoint(d, entry);

@@ -1,0 +1,21 @@
+/* The limits and delays of shortages.h. */
+#include "sched/job/shortages.h"
+
+#include "core/base/backoff.h"
+
+#define PROMPT_RESTARTS 2u
+#define FIRST_DELAY_MS  10000u
+#define DELAY_MAX_MS    3600000u
+
+bool job_shortages_allow_restart(struct job_shortages shortages)
+{
+	return shortages.count < SHORTAGES_MAX && shortages.lone_count < LONE_SHORTAGES_MAX;
+}
+
+uint64_t job_shortages_delay_us(struct job_shortages shortages)
+{
+	if (shortages.count <= PROMPT_RESTARTS)
+		return 0;
+	return backoff_nth(FIRST_DELAY_MS, shortages.count - PROMPT_RESTARTS - 1, DELAY_MAX_MS) *
+	       UINT64_C(1000);
+}

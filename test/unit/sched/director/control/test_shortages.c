@@ -1,0 +1,177 @@
+/* A job that its worker stops for a shortage is queued again, and fewer jobs start there. */
+#include <signal.h>
+#include <sys/param.h>
+
+#include "sched/job/end_cause.h"
+#include "sched/job/records/attempt_history.h"
+#include "sched/job/records/codec.h"
+#include "test/unit/sched/director_queue.h"
+
+#define SLOTS 8u
+
+static struct job record_of(const struct world *w, struct id id)
+{
+	struct job job;
+
+	assert_true(job_record_read(w->kv, id, &job));
+	return job;
+}
+
+static void stop_for_shortage(struct world *w, const struct job_entry *job)
+{
+	struct fake *worker = &w->worker[0];
+	const struct attempt_report report = {.node = worker->id,
+					      .attempt = job_entry_attempt(job),
+					      .kind = REPORT_ENDED,
+					      .code = 128 + SIGKILL,
+					      .signal = SIGKILL,
+					      .end_reason = END_REASON_SHORTAGE,
+					      .reason = "stopped: its worker ran out of memory",
+					      .started_wall_us = w->wall_us,
+					      .ended_wall_us = w->wall_us + SECOND};
+	struct buffer body;
+
+	assert_true(job_state_is_assigned(job->state));
+	for (uint32_t i = 0; i < worker->count; i++)
+		if (attempt_equal(worker->held[i].attempt, report.attempt))
+			worker->held[i].state = HELD_ENDED;
+	buffer_init(&body, FRAME_MAX);
+	fake_say(w, worker, FRAME_REPORT, attempt_report_encode(&report, &body), &body);
+	world_pump(w);
+}
+
+static const struct worker_entry *first_worker(const struct world *w)
+{
+	return worker_table_find(&w->director[w->leader]->workers, w->worker[0].id);
+}
+
+static void await_start(struct world *w, const struct job_entry *job)
+{
+	for (uint32_t s = 0; s < 2 * 3600 && job->state != JOB_EXECUTING; s++)
+		advance(w, SECOND);
+	assert_int_equal(job->state, JOB_EXECUTING);
+}
+
+static void stopped_job_waits_for_a_neighbour_and_keeps_its_retries(void **state)
+{
+	struct world *w = world_with_workers(state, 1, SLOTS);
+	const struct job_entry *neighbour = SUBMIT(ALICE, .name = "neighbour");
+	const struct job_entry *job = SUBMIT(ALICE, .name = "stopped");
+	struct past_attempt attempt;
+
+	stop_for_shortage(w, job);
+	advance(w, 5 * SECOND);
+	assert_int_equal(job->state, JOB_QUEUED);
+	assert_true(says(why(w, job), "7 more left empty after a shortage"));
+	const struct job record = record_of(w, job->id);
+
+	assert_int_equal(record.failed_tries + record.losses.count, 0);
+	assert_true(attempt_history_last(record.history, &attempt));
+	assert_int_equal(attempt.cause, ATTEMPT_SHORTAGE);
+	report_exit(w, neighbour, 0);
+	assert_int_equal(job->state, JOB_EXECUTING);
+}
+
+static void slots_return_in_time(void **state)
+{
+	struct world *w = world_with_workers(state, 1, SLOTS);
+	const uint32_t expected[] = {1, 2, 4, 8};
+
+	(void)SUBMIT(ALICE, .name = "neighbour");
+	stop_for_shortage(w, SUBMIT(ALICE, .name = "stopped"));
+	advance(w, 5 * SECOND);
+	for (size_t i = 0; i < sizeof(expected) / sizeof(*expected); i++) {
+		assert_int_equal(first_worker(w)->slots, expected[i]);
+		advance(w, 10 * SECOND);
+	}
+}
+
+static void limit_holds_for_an_array_and_ends_with_it(void **state)
+{
+	struct world *w = world_with_workers(state, 1, SLOTS);
+	const struct id array = SUBMIT(ALICE, .array = {.first = 1, .last = 16, .step = 1})->id;
+	const struct worker_entry *worker = first_worker(w);
+
+	for (uint32_t running = SLOTS; running > 2; running--) {
+		assert_int_equal(worker->used_slots, running);
+		stop_for_shortage(w, worker_jobs_first(worker));
+	}
+	for (uint32_t left = 16; left > 0; left--) {
+		assert_int_equal(worker->used_slots, MIN(left, 2));
+		report_exit(w, worker_jobs_first(worker), 0);
+	}
+	advance(w, 2 * SECOND);
+	assert_int_equal(record_of(w, array).state, JOB_DONE);
+	assert_int_equal(worker->slots, SLOTS);
+}
+
+static void job_that_must_not_be_repeated_fails_as_the_workers_error(void **state)
+{
+	struct world *w = world_with_workers(state, 1, SLOTS);
+	const struct job_entry *job = SUBMIT(ALICE, .on_lost = ON_LOST_FAIL);
+
+	stop_for_shortage(w, job);
+	const struct job record = record_of(w, job->id);
+
+	assert_int_equal(record.state, JOB_FAILED);
+	assert_int_equal(job_end_cause(&record), END_CAUSE_WORKER);
+}
+
+static uint32_t count_stops_until_failure(struct world *w, const struct job_entry *job)
+{
+	uint32_t count = 0;
+
+	while (job->state != JOB_FAILED && count <= SHORTAGES_MAX) {
+		await_start(w, job);
+		stop_for_shortage(w, job);
+		count++;
+	}
+	return count;
+}
+
+static void job_outlasts_hours_beside_a_neighbour_but_not_for_ever(void **state)
+{
+	struct world *w = world_with_workers(state, 1, SLOTS);
+	const uint64_t start_us = w->now_us;
+
+	(void)SUBMIT(ALICE, .name = "neighbour");
+	assert_int_equal(count_stops_until_failure(w, SUBMIT(ALICE, .name = "stopped")),
+			 SHORTAGES_MAX);
+	assert_true(w->now_us - start_us > 9 * HOUR_MS * 1000);
+}
+
+static void job_that_runs_alone_fails_soon(void **state)
+{
+	struct world *w = world_with_workers(state, 1, SLOTS);
+
+	assert_int_equal(count_stops_until_failure(w, SUBMIT(ALICE, .name = "stopped")),
+			 LONE_SHORTAGES_MAX);
+}
+
+static void multi_node_job_restarts_even_if_another_task_fails_first(void **state)
+{
+	struct world *w = world_with_workers(state, 2, SLOTS);
+	const struct job_entry *job = SUBMIT(ALICE, .nodes = 2);
+	const struct job_entry *stopped = worker_jobs_first(first_worker(w));
+
+	mute_workers(w);
+	report_exit(w, stopped == job->next_step ? stopped->next_step : job->next_step, 1);
+	stop_for_shortage(w, stopped);
+	assert_int_equal(record_of(w, job->id).state, JOB_EXECUTING);
+	assert_int_equal(record_of(w, job->id).attempt, 2);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		trace_test(stopped_job_waits_for_a_neighbour_and_keeps_its_retries),
+		trace_test(slots_return_in_time),
+		trace_test(limit_holds_for_an_array_and_ends_with_it),
+		trace_test(job_that_must_not_be_repeated_fails_as_the_workers_error),
+		trace_test(job_outlasts_hours_beside_a_neighbour_but_not_for_ever),
+		trace_test(job_that_runs_alone_fails_soon),
+		trace_test(multi_node_job_restarts_even_if_another_task_fails_first),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
