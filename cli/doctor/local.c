@@ -5,7 +5,6 @@
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
-#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "cli/base/fail.h"
@@ -14,6 +13,7 @@
 #include "cli/format/listing_reader.h"
 #include "cli/setup/address.h"
 #include "cli/setup/ports.h"
+#include "core/os/disk_capacity.h"
 #include "core/proto/node_columns.h"
 #include "core/proto/release.h"
 #include "core/proto/status_values.h"
@@ -99,10 +99,10 @@ static void check_disk(struct doctor *d)
 {
 	const char *data_dir = d->install.data_dir;
 	char fix[PATH_MAX + 64];
-	struct statvfs fs;
+	struct disk_capacity disk;
 	struct stat st;
 
-	if (stat(data_dir, &st) != 0 || statvfs(data_dir, &fs) != 0) {
+	if (stat(data_dir, &st) != 0 || !disk_capacity_read_path(data_dir, &disk)) {
 		if (errno == ENOENT)
 			finding_ok(&d->findings, "data directory",
 				   "%s, will be created at the first start", data_dir);
@@ -111,17 +111,23 @@ static void check_disk(struct doctor *d)
 					strerror(errno));
 		return;
 	}
-	uint64_t free_bytes = (uint64_t)fs.f_bavail * fs.f_frsize;
 	if (!check_writable(d, data_dir, &st))
 		return;
-	snprintf(fix, sizeof(fix), "free some disk space: df -h %s", data_dir);
-	if (free_bytes < DISK_FREE_MIN)
-		finding_failed(&d->findings, "data directory", fix, "%s: %llu MiB are left",
-			       data_dir, (unsigned long long)free_bytes >> 20);
-	else if (fs.f_files > 0 && fs.f_favail < DISK_FREE_INODES_MIN)
-		finding_failed(
-			&d->findings, "data directory", problem_describe(PROBLEM_INODES_FULL)->fix,
-			"%s: %llu inodes are left", data_dir, (unsigned long long)fs.f_favail);
+	if (disk.bytes.is_quota)
+		snprintf(fix, sizeof(fix),
+			 "delete files that count towards the quota, or have it raised");
+	else
+		snprintf(fix, sizeof(fix), "free some disk space: df -h %s", data_dir);
+	if (disk.bytes.free < DISK_FREE_MIN)
+		finding_failed(&d->findings, "data directory", fix, "%s: %llu MiB are left%s",
+			       data_dir, (unsigned long long)disk.bytes.free >> 20,
+			       disk.bytes.is_quota ? " of its quota" : "");
+	else if (disk.inodes.total > 0 && disk.inodes.free < DISK_FREE_INODES_MIN)
+		finding_failed(&d->findings, "data directory",
+			       problem_describe(PROBLEM_INODES_FULL)->fix,
+			       "%s: %llu inodes are left%s", data_dir,
+			       (unsigned long long)disk.inodes.free,
+			       disk.inodes.is_quota ? " of its quota" : "");
 	else
 		finding_ok(&d->findings, "data directory", "%s", data_dir);
 }

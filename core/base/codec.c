@@ -27,6 +27,8 @@ static bool field_is_set(const struct codec_field *field, const uint8_t *message
 {
 	const uint8_t *member = message + field->offset;
 
+	if (field->kind == CODEC_IGNORED)
+		return false;
 	must(field->kind <= CODEC_FIXED);
 	if (field->kind == CODEC_TEXT || field->kind == CODEC_BIN)
 		return ((const struct bytes *)(const void *)member)->len > 0;

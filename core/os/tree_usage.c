@@ -3,42 +3,95 @@
 
 #include <fcntl.h>
 #include <fts.h>
+#include <linux/fiemap.h>
+#include <linux/fs.h>
+#include <linux/magic.h>
+#include <stdlib.h>
+#include <sys/ioctl.h>
 #include <sys/stat.h>
+#include <sys/statfs.h>
 #include <unistd.h>
 
+#include "core/base/minmax.h"
+#include "core/base/must.h"
 #include "core/os/fd.h"
 
-#define BLOCK_BYTES 512u /* the unit of st_blocks */
+#define BLOCK_BYTES  512u /* the unit of st_blocks */
+#define EXTENT_BATCH 128u
+#ifndef XFS_SUPER_MAGIC
+#define XFS_SUPER_MAGIC 0x58465342
+#endif
 
-void tree_usage_add_file(struct tree_usage *usage, struct disk_use use, const struct statx *st)
+/* Returns the flags of extents whose size on the disk is unknown, or 0 if st_blocks is exact. */
+static uint32_t uncertain_flags(const struct statfs *fs)
 {
-	disk_use_add(&usage->all, use);
-	if (usage->since_s == 0 || (uint64_t)st->stx_ctime.tv_sec < usage->since_s)
-		return;
-	if (!(st->stx_mask & STATX_BTIME))
-		disk_use_add(&usage->changed, use);
-	else if ((uint64_t)st->stx_btime.tv_sec >= usage->since_s)
-		disk_use_add(&usage->created, use);
-	else
-		usage->changed.bytes += use.bytes; /* its inode is not new */
+	if ((uint32_t)fs->f_type == BTRFS_SUPER_MAGIC)
+		return FIEMAP_EXTENT_ENCODED | FIEMAP_EXTENT_DELALLOC;
+	return fs->f_type == XFS_SUPER_MAGIC ? FIEMAP_EXTENT_ENCODED : 0;
 }
 
-static void add_entry(struct tree_usage *usage, const FTSENT *file)
+static void classify_extents(int fd, uint32_t uncertain, struct tree_usage *file)
+{
+	struct fiemap *map = must_malloc(sizeof(*map) + EXTENT_BATCH * sizeof(*map->fm_extents));
+	uint64_t start = 0;
+
+	do {
+		*map = (struct fiemap){.fm_start = start,
+				       .fm_length = FIEMAP_MAX_OFFSET - start,
+				       .fm_extent_count = EXTENT_BATCH};
+		if (ioctl(fd, FS_IOC_FIEMAP, map) != 0)
+			break;
+		for (uint32_t i = 0; i < map->fm_mapped_extents; i++) {
+			const struct fiemap_extent *extent = &map->fm_extents[i];
+
+			if (extent->fe_flags & uncertain)
+				file->uncertain_bytes += extent->fe_length;
+			else if (extent->fe_flags & FIEMAP_EXTENT_SHARED)
+				file->shared_bytes += extent->fe_length;
+			start = extent->fe_logical + extent->fe_length;
+		}
+	} while (map->fm_mapped_extents == EXTENT_BATCH);
+	free(map);
+}
+
+/* The file may have grown since `bytes` was read. */
+static void add_file(int fd, uint32_t uncertain, uint64_t bytes, uint64_t names,
+		     struct tree_usage *usage)
+{
+	struct tree_usage file = {0};
+
+	if (fd >= 0 && uncertain != 0)
+		classify_extents(fd, uncertain, &file);
+	const uint64_t shared_bytes = min_u64(file.shared_bytes, bytes);
+
+	usage->bytes += bytes / names;
+	usage->inodes += names == 1;
+	usage->shared_bytes += shared_bytes / names;
+	usage->uncertain_bytes += min_u64(file.uncertain_bytes, bytes - shared_bytes) / names;
+}
+
+void tree_usage_add_file(int fd, uint64_t bytes, struct tree_usage *usage)
+{
+	struct statfs fs;
+
+	add_file(fd, fstatfs(fd, &fs) == 0 ? uncertain_flags(&fs) : 0, bytes, 1, usage);
+}
+
+static void add_entry(const FTSENT *file, uint32_t uncertain, struct tree_usage *usage)
 {
 	const struct stat *st = file->fts_statp;
 	const uint64_t names = S_ISDIR(st->st_mode) || st->st_nlink == 0 ? 1 : st->st_nlink;
-	const struct disk_use use = {(uint64_t)st->st_blocks * BLOCK_BYTES / names, names == 1};
-	struct statx times = {.stx_ctime.tv_sec = st->st_ctim.tv_sec};
+	const bool has_extents = uncertain != 0 && S_ISREG(st->st_mode) && st->st_blocks > 0;
+	const int flags = O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_NOCTTY | O_CLOEXEC;
+	AUTO_FD fd = has_extents ? open(file->fts_accpath, flags) : -1;
 
-	/* Most files are old, and need no second system call. */
-	if (usage->since_s != 0 && (uint64_t)st->st_ctim.tv_sec >= usage->since_s)
-		(void)statx(AT_FDCWD, file->fts_accpath, AT_SYMLINK_NOFOLLOW,
-			    STATX_CTIME | STATX_BTIME, &times);
-	tree_usage_add_file(usage, use, &times);
+	add_file(fd, uncertain, (uint64_t)st->st_blocks * BLOCK_BYTES, names, usage);
 }
 
 static void add_tree(const char *name, struct tree_usage *usage)
 {
+	struct statfs fs;
+	const uint32_t uncertain = statfs(name, &fs) == 0 ? uncertain_flags(&fs) : 0;
 	FTS *walk = fts_open((char *[]){(char *)name, NULL}, FTS_PHYSICAL | FTS_XDEV, NULL);
 
 	if (!walk)
@@ -47,7 +100,7 @@ static void add_tree(const char *name, struct tree_usage *usage)
 		if (file->fts_info == FTS_DP || file->fts_info == FTS_NS ||
 		    file->fts_info == FTS_ERR)
 			continue;
-		add_entry(usage, file);
+		add_entry(file, uncertain, usage);
 	}
 	fts_close(walk);
 }

@@ -10,16 +10,17 @@
 #include <string.h>
 #include <sys/file.h>
 #include <sys/stat.h>
-#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "core/base/must.h"
+#include "core/os/disk_capacity.h"
 #include "core/os/fd.h"
 #include "core/os/tree_removal.h"
 #include "net/os/safe_path.h"
 #include "net/os/sockaddr.h"
 #include "net/os/wal_prealloc.h"
 #include "sched/os/dir_pool.h"
+#include "sched/proto/files/disk_reserve.h"
 
 bool data_dir_name_is_valid(const char *name)
 {
@@ -667,9 +668,10 @@ struct disk_reader data_dir_disk(struct data_dir *dir)
 
 uint64_t data_dir_total_bytes(const struct data_dir *dir)
 {
-	struct statvfs fs;
+	struct disk_capacity disk;
 
-	return fstatvfs(dir->root_fd, &fs) == 0 ? (uint64_t)fs.f_blocks * fs.f_frsize : 0;
+	(void)disk_capacity_read(dir->root_fd, &disk);
+	return disk.bytes.total;
 }
 
 /* With fewer, a job's files do not fit, and the disk counts as full. */
@@ -677,11 +679,14 @@ uint64_t data_dir_total_bytes(const struct data_dir *dir)
 
 uint64_t data_dir_free_bytes(const struct data_dir *dir)
 {
-	struct statvfs fs;
+	struct disk_capacity disk;
 
-	if (fstatvfs(dir->root_fd, &fs) != 0)
+	if (!disk_capacity_read(dir->root_fd, &disk))
 		return 0;
-	if (fs.f_files > 0 && fs.f_favail < FREE_INODES_MIN)
+	if (disk.may_lag && disk.bytes.free < disk_reserve_bytes(disk.bytes.total) &&
+	    syncfs(dir->root_fd) == 0 && !disk_capacity_read(dir->root_fd, &disk))
+		return 0;
+	if (disk.inodes.total > 0 && disk.inodes.free < FREE_INODES_MIN)
 		return 1;
-	return (uint64_t)fs.f_bavail * fs.f_frsize + 1;
+	return disk.bytes.free + 1;
 }

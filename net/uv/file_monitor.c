@@ -7,10 +7,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
-#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "core/base/must.h"
+#include "core/os/disk_capacity.h"
 #include "core/os/fd.h"
 
 #define INTERVAL_S 5u
@@ -27,29 +27,36 @@ struct measurement {
 
 static struct host_disk measure_disk(const char *path)
 {
-	struct statvfs fs;
+	struct disk_capacity disk;
 
-	if (statvfs(path, &fs) != 0)
+	if (!disk_capacity_read_path(path, &disk))
 		return (struct host_disk){.failure = "cannot be read"};
-	return (struct host_disk){.total_bytes = (uint64_t)fs.f_blocks * fs.f_frsize,
-				  .free_bytes = (uint64_t)fs.f_bavail * fs.f_frsize,
-				  .total_inodes = fs.f_files,
-				  .free_inodes = fs.f_favail,
-				  .failure = fs.f_flag & ST_RDONLY ? "is read-only" : NULL};
+	return (struct host_disk){.total_bytes = disk.bytes.total,
+				  .free_bytes = disk.bytes.free,
+				  .total_inodes = disk.inodes.total,
+				  .free_inodes = disk.inodes.free,
+				  .has_byte_quota = disk.bytes.is_quota,
+				  .has_inode_quota = disk.inodes.is_quota,
+				  .failure = disk.is_read_only ? "is read-only" : NULL};
 }
 
-/* An ext4 that has aborted its journal can still call itself writable. */
-static bool refuses_writes(const char *data_dir)
+/* An ext4 that has aborted its journal can still call itself writable, and a file server may not
+ * tell its quotas. */
+static void try_write(const char *data_dir, struct host_disk *disk)
 {
 	char path[PATH_MAX];
 
 	snprintf(path, sizeof(path), "%s/.write-test.new", data_dir);
 	AUTO_FD fd = open(path, O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
-	const bool has_failed = fd < 0 || fsync(fd) != 0;
-	const int errnum = errno;
+	const int errnum = fd < 0 || write(fd, "\n", 1) != 1 || fsync(fd) != 0 ? errno : 0;
 
 	(void)unlink(path);
-	return has_failed && (errnum == EROFS || errnum == EIO);
+	if (errnum == EROFS || errnum == EIO)
+		disk->failure = "refuses writes";
+	if (errnum == EDQUOT && !host_disk_lacks_room(disk)) {
+		disk->free_bytes = 0;
+		disk->has_byte_quota = true;
+	}
 }
 
 static uint64_t stamp_of(const char *path)
@@ -67,9 +74,8 @@ static void measure(struct blocking_task *task)
 	struct measurement *measurement = (struct measurement *)task;
 
 	measurement->disk = measure_disk(measurement->data_dir);
-	if (!measurement->disk.failure && measurement->tries_write &&
-	    refuses_writes(measurement->data_dir))
-		measurement->disk.failure = "refuses writes";
+	if (!measurement->disk.failure && measurement->tries_write)
+		try_write(measurement->data_dir, &measurement->disk);
 	measurement->config_stamp = stamp_of(measurement->config_path);
 }
 
@@ -117,13 +123,14 @@ void file_monitor_tick(struct file_monitor *monitor)
 		monitor->ticks++;
 		return;
 	}
+	const struct host_disk *disk = &monitor->status->disk;
 	struct measurement *measurement = must_malloc(sizeof(*measurement));
 
 	*measurement = (struct measurement){
 		.task = {.run = measure, .done = finish},
 		.monitor = monitor,
 		.tries_write = monitor->write_errors != monitor->measured_write_errors ||
-			       monitor->status->disk.failure,
+			       disk->failure || (disk->has_byte_quota && disk->free_bytes == 0),
 		.data_dir = must_strdup(monitor->options->root),
 		.config_path = must_strdup(monitor->options->config->path)};
 	monitor->status->data_dir = monitor->options->root;

@@ -2,6 +2,7 @@
 #include "sched/api/host_disk.h"
 
 #include <inttypes.h>
+#include <stdio.h>
 
 #include "sched/api/problem.h"
 #include "sched/proto/files/disk_reserve.h"
@@ -30,18 +31,28 @@ bool host_disk_lacks_room(const struct host_disk *disk)
 void host_disk_list_problems(const struct host_disk *disk, const char *path,
 			     struct problem_list *list)
 {
+	const char *bytes = disk->has_byte_quota ? "disk quota" : "disk";
+	const char *inodes = disk->has_inode_quota ? "disk quota" : "disk";
+	struct problem *problem = NULL;
+
 	if (disk->failure)
 		problem_add(list, PROBLEM_DATA_DIR_FAILED, "", "the file system of %s %s", path,
 			    disk->failure);
 	if (lacks_bytes(disk))
-		problem_add(list, PROBLEM_DISK_FULL, "", "the disk of %s is full", path);
+		problem = problem_add(list, PROBLEM_DISK_FULL, "", "the %s of %s is full", bytes,
+				      path);
 	else if (disk->free_bytes < min_u64(disk->total_bytes / LOW_DIVISOR, LOW_BYTES_MAX))
-		problem_add(list, PROBLEM_DISK_LOW, "", "the disk of %s has %" PRIu64 " MiB left",
-			    path, disk->free_bytes >> 20);
+		problem = problem_add(list, PROBLEM_DISK_LOW, "",
+				      "the %s of %s has %" PRIu64 " MiB left", bytes, path,
+				      disk->free_bytes >> 20);
+	if (problem != NULL && disk->has_byte_quota)
+		snprintf(problem->remedy, sizeof(problem->remedy),
+			 "delete files that count towards the quota, or have it raised");
 	if (host_disk_lacks_inodes(disk))
-		problem_add(list, PROBLEM_INODES_FULL, "", "the disk of %s has no free inodes",
-			    path);
+		problem_add(list, PROBLEM_INODES_FULL, "", "the %s of %s has no free inodes",
+			    inodes, path);
 	else if (disk->free_inodes < min_u64(disk->total_inodes / LOW_DIVISOR, LOW_INODES_MAX))
 		problem_add(list, PROBLEM_INODES_LOW, "",
-			    "the disk of %s has %" PRIu64 " inodes left", path, disk->free_inodes);
+			    "the %s of %s has %" PRIu64 " inodes left", inodes, path,
+			    disk->free_inodes);
 }

@@ -10,6 +10,7 @@ struct problem_list;
 struct host_disk {
 	uint64_t total_bytes, free_bytes;
 	uint64_t total_inodes, free_inodes;
+	bool has_byte_quota, has_inode_quota; /* the numbers are a quota's */
 	const char *failure; /* a constant phrase, such as "is read-only"; else NULL */
 };
 

@@ -6,10 +6,10 @@
 #include <stdlib.h>
 #include <sys/file.h>
 #include <sys/stat.h>
-#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "core/base/minmax.h"
+#include "core/os/disk_capacity.h"
 #include "core/os/fd.h"
 #include "sched/archive/checkpoint.h"
 #include "sched/archive/create.h"
@@ -298,24 +298,20 @@ static void add_size(void *context, const struct stat *st)
 	*(uint64_t *)context += min_u64((uint64_t)st->st_size, (uint64_t)st->st_blocks * 512);
 }
 
-static bool has_room_for(uint64_t size)
-{
-	struct statvfs disk;
-
-	return fstatvfs(FILES_RESULTS_FD, &disk) != 0 || disk.f_blocks == 0 ||
-	       size <= (uint64_t)disk.f_bavail * disk.f_frsize;
-}
-
 /* The job may have been killed for filling the disk, which a hopeless try would do again. */
 static bool results_may_fit(void)
 {
+	struct disk_capacity disk;
 	uint64_t size = 0;
 
 	(void)!ftruncate(FILES_RESULTS_FD, 0);
 	list_packed_results(submitted.plan->download, submitted.link_copies, add_size, &size);
 	if (!disk_has_room(FILES_RESULTS_FD, size))
 		make_room(NULL);
-	return has_room_for(size) || report("cannot pack the files: %s", strerror(ENOSPC));
+	(void)disk_capacity_read(FILES_RESULTS_FD, &disk);
+	if (disk.bytes.total == 0 || size <= disk.bytes.free)
+		return true;
+	return report("cannot pack the files: %s", strerror(disk.bytes.is_quota ? EDQUOT : ENOSPC));
 }
 
 static bool resume(const struct job_plan *job)

@@ -211,7 +211,7 @@ static bool leave_room_for_packs(void)
 {
 	if (!received.is_early)
 		return true;
-	AUTO_FD workdir = open(".", O_PATH | O_DIRECTORY | O_CLOEXEC);
+	AUTO_FD workdir = open(".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 
 	return disk_has_room(workdir, received.tree.size + received.tree.packs.parts.size) ||
 	       tree_await_parts();

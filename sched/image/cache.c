@@ -12,10 +12,10 @@
 #include <string.h>
 #include <sys/file.h>
 #include <sys/stat.h>
-#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "core/base/grow.h"
+#include "core/os/disk_capacity.h"
 #include "core/os/fd.h"
 #include "core/os/tree_removal.h"
 #include "sched/image/files.h"
@@ -65,16 +65,16 @@ bool cache_open(struct cache *cache, const char *owner)
 		return report("cannot open the image cache: " IMAGE_CACHE_VARIABLE " is not set");
 	const struct cache_key key = cache_key(bytes_str(owner));
 	AUTO_FD parent = directory_open(AT_FDCWD, directory);
-	struct statvfs disk;
+	struct disk_capacity disk;
 	struct stat st;
 
-	if (parent < 0 || fstat(parent, &st) != 0 || fstatvfs(parent, &disk) != 0)
+	if (parent < 0 || fstat(parent, &st) != 0 || !disk_capacity_read(parent, &disk))
 		return report("cannot open the image cache %s: %s", directory, strerror(errno));
 	if (st.st_uid != geteuid() || (st.st_mode & (S_IRWXG | S_IRWXO)))
 		return report("the image cache %s must belong to uid %u and have mode 700",
 			      directory, geteuid());
 	snprintf(cache->path, sizeof(cache->path), "%s/%s", directory, key.s);
-	cache->quota = quota ? quota : (uint64_t)disk.f_blocks * disk.f_frsize / 10;
+	cache->quota = quota ? quota : disk.bytes.total / 10;
 	cache->fd = mkdirat(parent, key.s, 0700) == 0 || errno == EEXIST
 			    ? directory_open(parent, key.s)
 			    : -1;

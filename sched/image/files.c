@@ -50,5 +50,5 @@ uint64_t tree_size(int directory)
 	struct tree_usage usage = {0};
 
 	tree_usage_add(AT_FDCWD, fd_path(directory, ".").s, &usage);
-	return usage.all.bytes;
+	return usage.bytes;
 }

@@ -82,7 +82,8 @@ bool pull_fail_with(struct pull_error *error, enum pull_cause cause, const char 
 bool pull_fail_errno(struct pull_error *error, const char *action)
 {
 	if (errno == ENOSPC || errno == EDQUOT)
-		return pull_fail_with(error, PULL_DISK_FULL, DISK_FULL);
+		return pull_fail_with(error, PULL_DISK_FULL, "the worker's %s is full",
+				      errno == EDQUOT ? "disk quota" : "disk");
 	return pull_fail(error, "cannot %s: %s", action, strerror(errno));
 }
 

@@ -11,12 +11,12 @@
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
-#include <sys/statvfs.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "core/base/backoff.h"
+#include "core/os/disk_capacity.h"
 #include "core/os/fd.h"
 #include "core/os/linux_compat.h"
 #include "sched/image/files.h"
@@ -188,10 +188,9 @@ static char *last_message(char *text)
 /* umoci 0.4 can crash while it handles a full disk, and may have freed some of it by then. */
 static bool explain_crash(const struct tool_call *call, struct pull_error *error)
 {
-	struct statvfs disk;
+	struct disk_capacity disk;
 
-	if (fstatvfs(call->directory, &disk) == 0 &&
-	    disk.f_bavail * disk.f_frsize < FULL_DISK_MARGIN)
+	if (disk_capacity_read(call->directory, &disk) && disk.bytes.free < FULL_DISK_MARGIN)
 		return pull_fail_with(error, PULL_DISK_FULL, DISK_FULL);
 	return pull_fail(error,
 			 "%s crashed; the job's --processes may be too low for it, or the worker's "

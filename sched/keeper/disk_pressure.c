@@ -1,247 +1,307 @@
-/* The thresholds of disk_pressure.h. */
+/* The thresholds and the arithmetic of disk_pressure.h. */
 #include "sched/keeper/disk_pressure.h"
 
-#include <string.h>
+#include <stdlib.h>
+#include <sys/param.h>
 
+#include "core/base/limits.h"
+#include "core/base/must.h"
 #include "sched/proto/files/disk_reserve.h"
 
-#define LOW_INODES       65536u
-#define RESERVED_INODES  2048u
-#define MEASURED_DIVISOR 4u
+#define LOW_INODES      65536u
+#define RESERVED_INODES 2048u
+/* A change by less than this part of an amount is not worth acting on. */
+#define NOISE_DIVISOR 8u
 
-static uint64_t reserve_of(enum disk_resource resource, uint64_t total)
-{
-	return resource == RESOURCE_BYTES ? disk_reserve_bytes(total)
-					  : min_u64(RESERVED_INODES, total / DISK_RESERVE_DIVISOR);
-}
+/* A measurement waits this many times as long as the last has taken, unless a new stage has begun. */
+#define FILLING_REST_FACTOR 10u
+#define ROUTINE_REST_FACTOR 100u
+#define REST_MIN_US         UINT64_C(20000)
+/* A job is measured whenever its age doubles, within these bounds. */
+#define ROUTINE_MIN_US UINT64_C(250000)
+#define ROUTINE_MAX_US (60 * SECOND_US)
+#define IDLE_US        SECOND_US
 
-uint64_t disk_level_low(enum disk_resource resource, uint64_t total)
+static uint64_t excess(uint64_t a, uint64_t b)
 {
-	return resource == RESOURCE_BYTES ? disk_low_bytes(total)
-					  : min_u64(LOW_INODES, total / DISK_LOW_DIVISOR);
+	return a - min_u64(a, b);
 }
 
 /* A job whose files have been unpacked down to the reserve may still use a part of that. */
-uint64_t disk_level_critical(enum disk_resource resource, uint64_t total)
+uint64_t disk_threshold(enum disk_resource resource, uint64_t total, enum disk_stage stage)
 {
-	return reserve_of(resource, total) / 2;
+	const bool is_bytes = resource == RESOURCE_BYTES;
+	const uint64_t low =
+		is_bytes ? disk_low_bytes(total) : min_u64(LOW_INODES, total / DISK_LOW_DIVISOR);
+	const uint64_t reserve = is_bytes ? disk_reserve_bytes(total)
+					  : min_u64(RESERVED_INODES, total / DISK_RESERVE_DIVISOR);
+	const uint64_t thresholds[] = {[DISK_HAS_ROOM] = UINT64_MAX,
+				       [DISK_IS_LOW] = low,
+				       [DISK_NEEDS_CACHES] = low / 2,
+				       [DISK_IS_CRITICAL] = reserve / 2,
+				       [DISK_IS_EXHAUSTED] = reserve / 8};
+
+	return thresholds[stage];
 }
 
-void disk_pressure_update(struct disk_pressure *p, struct disk_level level, uint64_t earlier_free)
+enum disk_stage disk_stage_of(enum disk_resource resource, struct disk_level level)
 {
-	const uint64_t low = disk_level_low(p->resource, level.total);
+	enum disk_stage stage = DISK_IS_EXHAUSTED;
 
-	if (level.free >= low || !p->is_low)
-		*p = (struct disk_pressure){.resource = p->resource,
-					    .reference_free = earlier_free};
+	while (stage > DISK_HAS_ROOM && level.free >= disk_threshold(resource, level.total, stage))
+		stage--;
+	return stage;
+}
+
+static uint64_t margin(const struct disk_pressure *p)
+{
+	return disk_threshold(p->resource, p->level.total, DISK_IS_CRITICAL);
+}
+
+/* Less growth than this explains no shortage. */
+static uint64_t min_growth(const struct disk_pressure *p)
+{
+	return 2 * margin(p);
+}
+
+/* Whether a job could still grow enough from here to explain a shortage. */
+static bool has_room_to_judge(const struct disk_pressure *p, uint64_t free)
+{
+	return free >= 2 * min_growth(p);
+}
+
+static uint64_t loss(const struct disk_pressure *p)
+{
+	return excess(p->baseline_free, p->level.free);
+}
+
+void disk_pressure_update(struct disk_pressure *p, struct disk_level level)
+{
 	p->level = level;
-	p->is_low = level.free < low;
-	p->reference_free = max_u64(p->reference_free, level.free);
-	p->measured_free = max_u64(p->measured_free, level.free);
+	p->stage = disk_stage_of(p->resource, level);
+	p->baseline_free = max_u64(p->baseline_free, level.free);
 }
 
-bool disk_pressure_is_critical(const struct disk_pressure *p)
+static void count_loss_from(struct disk_pressure *p, struct disk_level level)
 {
-	return p->level.free < disk_level_critical(p->resource, p->level.total);
+	p->baseline_free = max_u64(level.free, p->level.free);
+	p->baseline_consumed = level.consumed;
+	p->apparent_growth = 0;
 }
 
-bool disk_pressure_needs_caches(const struct disk_pressure *p)
+void disk_pressure_restart(struct disk_pressure *p, struct disk_level level)
 {
-	return p->level.free < disk_level_low(p->resource, p->level.total) / 2;
+	count_loss_from(p, level);
+	p->measurement.level = level;
+	p->measurement.stage = MIN(p->measurement.stage, disk_stage_of(p->resource, level));
+	p->previous_free = level.free;
+	p->previous_us = UINT64_MAX;
+	p->routine_due_us = UINT64_MAX;
+	p->latest_start_us = 0;
 }
 
-bool disk_pressure_wants_measurement(const struct disk_pressure *p)
+void disk_pressure_note_start(struct disk_pressure *p, uint64_t started_us)
 {
-	if (!p->is_low || !p->is_measured)
-		return p->is_low;
-	if (p->awaits_next_measurement || (disk_pressure_is_critical(p) && !p->is_measured_again))
-		return true;
-	const uint64_t lost = p->measured_free - p->level.free;
-
-	return lost > (disk_pressure_is_critical(p) ? 0 : p->measured_free / MEASURED_DIVISOR);
+	if (started_us <= p->latest_start_us)
+		return;
+	p->latest_start_us = started_us;
+	p->routine_due_us = min_u64(p->routine_due_us, started_us + ROUTINE_MIN_US);
 }
 
-void disk_pressure_begin_measurement(struct disk_pressure *p)
+/* --- When to measure --- */
+
+uint64_t disk_pressure_due_us(const struct disk_pressure *p)
 {
-	p->is_measured_again = p->is_measured;
-	p->is_measured = p->is_low;
-	p->awaits_next_measurement = false;
-	p->was_critical = disk_pressure_is_critical(p);
-	p->measured_free = p->level.free;
+	const uint64_t ended_us = p->measurement.ended_us;
+	const uint64_t took_us = ended_us - p->measurement.began_us;
+	const uint64_t earlier = p->measurement.level.free;
+	const uint64_t lost = excess(earlier, p->level.free);
+	const uint64_t change = lost + excess(p->level.free, earlier);
+	uint64_t due_us = p->routine_due_us;
+
+	if (p->level.total == 0)
+		return UINT64_MAX;
+	if (p->stage > p->measurement.stage)
+		return 0;
+	if (change > earlier / NOISE_DIVISOR || (p->stage >= DISK_IS_CRITICAL && lost > 0))
+		return ended_us + max_u64(took_us * FILLING_REST_FACTOR, REST_MIN_US);
+	if (p->stage >= DISK_IS_LOW && loss(p) > margin(p) / NOISE_DIVISOR)
+		due_us = min_u64(due_us, ended_us + IDLE_US);
+	return max_u64(due_us, ended_us + took_us * ROUTINE_REST_FACTOR);
 }
 
-static uint64_t loss_until(const struct disk_pressure *p, uint64_t free)
+void disk_pressure_begin_measurement(struct disk_pressure *p, uint64_t now_us)
 {
-	return p->reference_free - min_u64(free, p->reference_free);
+	const uint64_t age_us = excess(now_us, p->latest_start_us);
+
+	p->measurement.began_us = p->measurement.ended_us = now_us;
+	p->measurement.level = p->level;
+	p->measurement.stage = p->stage;
+	p->routine_due_us = now_us + min_u64(max_u64(age_us, ROUTINE_MIN_US), ROUTINE_MAX_US);
 }
 
-static void record_job(const struct measured_job *job, bool is_late)
+/* --- Growth --- */
+
+/* Blocks become exclusive when the other file goes, such as a cached input. That is no growth. */
+static uint64_t growth_between(struct job_size from, struct job_size to)
+{
+	return min_u64(excess(to.exclusive, from.exclusive),
+		       excess(to.exclusive + to.shared, from.exclusive + from.shared));
+}
+
+static void write_off(struct disk_pressure *p, struct measured_job *job)
+{
+	p->baseline_free = max_u64(excess(p->baseline_free, job->growth), p->level.free);
+	p->apparent_growth = excess(p->apparent_growth, job->growth);
+	job->holding->baseline = job->size;
+	job->growth = 0;
+}
+
+static void record_job(struct measured_job *job)
 {
 	struct job_holding *holding = job->holding;
-	const uint64_t earlier_growth = job->is_new && !is_late ? job->created : 0;
+	const bool has_unknown_start = !holding->is_measured && !id_is_none(job->shared_directory);
 
-	if (!holding->has_baseline)
-		holding->baseline = job->used - min_u64(earlier_growth, job->used);
-	if (holding->forgets_growth)
-		holding->baseline = job->used;
-	holding->has_baseline = true;
-	holding->forgets_growth = false;
-	holding->baseline = min_u64(holding->baseline, job->used);
-	holding->used = job->used;
+	if (has_unknown_start || job->size.exclusive < holding->baseline.exclusive)
+		holding->baseline = job->size;
+	job->growth = growth_between(holding->baseline, job->size);
 }
 
-/* A job's changed files count only if they explain a loss that created files and ended jobs do not.
- * Returns the number of such suspects. */
-static uint32_t estimate_growth(const struct measured_job *jobs, uint32_t count, uint64_t loss)
+static void count_directories_once(struct measured_job *jobs, uint32_t count)
 {
-	uint64_t explained = 0;
-	uint32_t suspect_count = 0;
-
-	for (uint32_t i = 0; i < count; i++)
-		explained += jobs[i].created + (jobs[i].holding == NULL ? jobs[i].changed : 0);
 	for (uint32_t i = 0; i < count; i++) {
-		const struct measured_job *job = &jobs[i];
-
-		if (job->holding == NULL)
+		if (id_is_none(jobs[i].shared_directory))
 			continue;
-		job->holding->estimates[ESTIMATE_CREATED] = job->created;
-		if (explained < loss / 2 && explained + job->changed >= loss / 2) {
-			job->holding->estimates[ESTIMATE_CHANGED] = job->changed;
-			suspect_count++;
+		for (uint32_t j = 0; j < i; j++) {
+			struct measured_job *slower =
+				&jobs[jobs[i].growth > jobs[j].growth ? j : i];
+
+			if (!id_equal(jobs[i].shared_directory, jobs[j].shared_directory))
+				continue;
+			slower->growth = 0;
+			slower->is_duplicate = true;
 		}
 	}
-	return suspect_count;
 }
 
-static uint64_t total_growth(const struct measured_job *jobs, uint32_t count)
+/* A job has stopped growing if it has taken far less than an equal share of the latest loss. */
+static void write_off_stopped_growth(struct disk_pressure *p, struct measured_job *jobs,
+				     uint32_t count)
 {
-	uint64_t growth = 0;
+	const uint64_t lost = excess(p->previous_free, p->measurement.level.free);
+
+	if (!has_room_to_judge(p, p->previous_free))
+		return;
+	for (struct measured_job *job = jobs; job < jobs + count; job++)
+		if (job->holding != NULL &&
+		    growth_between(job->holding->latest, job->size) < lost / count / NOISE_DIVISOR)
+			write_off(p, job);
+}
+
+/* Space that was freed meanwhile, as by evicting a cache, hides a part of what has been taken. */
+static bool exceeds_loss(const struct disk_pressure *p, uint64_t growth)
+{
+	const uint64_t taken = max_u64(loss(p), excess(p->level.consumed, p->baseline_consumed));
+
+	return growth > taken + taken / NOISE_DIVISOR + margin(p);
+}
+
+/* --- The verdict --- */
+
+static struct shortage_decision apply_rule(const struct disk_pressure *p,
+					   const struct measured_job *jobs, uint32_t count,
+					   bool harms_worker)
+{
+	struct shortage shortage = {
+		.lost = loss(p), .margin = margin(p), .harms_worker = harms_worker};
+	struct shortage_job *rows = must_calloc(count, sizeof(*rows));
+	uint64_t total = 0;
+
+	for (uint32_t i = 0; i < count; i++) {
+		if (jobs[i].holding == NULL || jobs[i].is_leaving)
+			continue;
+		rows[i] = (struct shortage_job){
+			.held = jobs[i].is_duplicate ? 0 : jobs[i].size.exclusive,
+			.growth = exceeds_loss(p, jobs[i].growth) ? 0 : jobs[i].growth,
+			.is_exposed = true,
+			.runs_once = jobs[i].runs_once};
+		total += rows[i].growth;
+	}
+	struct shortage_decision decision = {.action = SHORTAGE_WAIT};
+
+	if (total >= min_growth(p) && !exceeds_loss(p, total))
+		decision = shortage_decide(&shortage, rows, count);
+	free(rows);
+	return decision;
+}
+
+static struct disk_verdict judge(struct disk_pressure *p, struct measured_job *jobs, uint32_t count)
+{
+	/* What is lost during a measurement may be missing from it. */
+	const uint64_t lost = excess(p->baseline_free, p->measurement.level.free);
+	struct disk_verdict verdict = {.filler = NO_DISK_FILLER};
+
+	if (p->stage == DISK_HAS_ROOM)
+		return verdict;
+	const struct shortage_decision eventual = apply_rule(p, jobs, count, true);
+
+	verdict.is_from_elsewhere = p->apparent_growth < lost / 2 &&
+				    (p->stage >= DISK_IS_CRITICAL || lost >= 2 * min_growth(p));
+	if (eventual.action == SHORTAGE_WAIT)
+		return verdict;
+	verdict.filler = eventual.job;
+	if (p->stage >= DISK_IS_CRITICAL)
+		verdict.action = apply_rule(p, jobs, count, p->stage == DISK_IS_EXHAUSTED).action;
+	/* One loss stops one job. */
+	for (uint32_t i = 0; i < count && verdict.action != SHORTAGE_WAIT; i++)
+		if (i != verdict.filler && jobs[i].holding != NULL)
+			write_off(p, &jobs[i]);
+	return verdict;
+}
+
+static bool can_be_baseline(const struct disk_pressure *p, uint64_t growth, uint64_t now_us)
+{
+	const uint64_t free = p->level.free;
+	const bool is_idle = excess(now_us, p->previous_us) >= IDLE_US &&
+			     excess(p->previous_free, free) <= margin(p) / NOISE_DIVISOR;
+
+	if (excess(p->measurement.level.free, free) > free / NOISE_DIVISOR)
+		return false; /* the jobs were measured at too different times */
+	return p->stage == DISK_HAS_ROOM ||
+	       (has_room_to_judge(p, free) && (is_idle || exceeds_loss(p, growth)));
+}
+
+struct disk_verdict disk_pressure_end_measurement(struct disk_pressure *p,
+						  struct measured_job *jobs, uint32_t count,
+						  uint64_t now_us)
+{
+	uint64_t growth = 0, apparent_growth = 0;
 
 	for (uint32_t i = 0; i < count; i++)
 		if (jobs[i].holding != NULL)
-			growth += job_holding_growth(jobs[i].holding);
-	return growth;
-}
+			record_job(&jobs[i]);
+	count_directories_once(jobs, count);
+	write_off_stopped_growth(p, jobs, count);
+	for (const struct measured_job *job = jobs; job < jobs + count; job++) {
+		growth += job->growth;
+		apparent_growth += excess(job->size.apparent,
+					  job->holding ? job->holding->baseline.apparent : 0);
+	}
+	p->apparent_growth = max_u64(p->apparent_growth, apparent_growth);
+	const struct disk_verdict verdict = judge(p, jobs, count);
+	const bool is_baseline = can_be_baseline(p, growth, now_us);
 
-/* A job is not the cause if the disk went on filling without it. */
-static void drop_refuted_estimates(struct disk_pressure *p, const struct measured_job *jobs,
-				   uint32_t count)
-{
-	const uint64_t lost =
-		p->free_at_first_end - min_u64(p->measured_free, p->free_at_first_end);
-
-	for (uint32_t i = 0; i < count; i++) {
-		struct job_holding *holding = jobs[i].holding;
-
-		if (holding == NULL || job_holding_growth(holding) >= lost / MEASURED_DIVISOR)
+	if (is_baseline)
+		count_loss_from(p, p->measurement.level);
+	for (const struct measured_job *job = jobs; job < jobs + count; job++) {
+		if (job->holding == NULL)
 			continue;
-		p->suspect_count -= holding->estimates[ESTIMATE_CHANGED] > 0;
-		memset(holding->estimates, 0, sizeof(holding->estimates));
+		job->holding->is_measured = true;
+		job->holding->latest = job->size;
+		if (is_baseline)
+			job->holding->baseline = job->size;
 	}
-}
-
-/* Each kind of estimate counts only if the better evidence does not explain the loss. */
-static void use_estimates(struct disk_pressure *p, const struct measured_job *jobs, uint32_t count)
-{
-	drop_refuted_estimates(p, jobs, count);
-	for (enum growth_estimate kind = 0; kind < GROWTH_ESTIMATE_COUNT; kind++) {
-		if (disk_pressure_is_from_jobs(p, total_growth(jobs, count)))
-			break;
-		/* To stop one of several suspects would be a guess, also if the others have ended. */
-		if (kind == ESTIMATE_CHANGED && p->suspect_count > 1)
-			break;
-		p->reference_free = max_u64(p->reference_free, p->estimated_from_free);
-		for (uint32_t i = 0; i < count; i++) {
-			struct job_holding *holding = jobs[i].holding;
-
-			if (holding != NULL)
-				holding->baseline -=
-					min_u64(holding->estimates[kind], holding->baseline);
-		}
-	}
-	p->has_estimates = false;
-}
-
-static void count_loss_from(struct disk_pressure *p, uint64_t free)
-{
-	p->reference_free = free;
-	p->has_estimates = false;
-}
-
-void disk_pressure_forget_loss(struct disk_pressure *p)
-{
-	count_loss_from(p, p->level.free);
-	p->awaits_next_measurement = true;
-}
-
-void job_holding_forget_growth(struct job_holding *holding)
-{
-	holding->baseline = holding->used;
-	holding->forgets_growth = true;
-}
-
-static bool is_steady(uint64_t before, uint64_t after)
-{
-	return after >= before - before / MEASURED_DIVISOR;
-}
-
-/* Whether a job could still grow enough to be found before the disk is critical. */
-static bool has_room_to_judge(const struct disk_pressure *p, uint64_t free)
-{
-	return free >= reserve_of(p->resource, p->level.total) +
-			       disk_level_critical(p->resource, p->level.total);
-}
-
-void disk_pressure_end_measurement(struct disk_pressure *p, uint64_t free,
-				   const struct measured_job *jobs, uint32_t count)
-{
-	const bool is_first = !p->has_baseline;
-	const bool was_steady = is_steady(is_first ? p->measured_free : p->free_at_last_end, free);
-	const bool can_be_baseline = was_steady && has_room_to_judge(p, free);
-	const bool is_late = is_first && !can_be_baseline;
-	const bool replaces_first = p->has_estimates && can_be_baseline;
-
-	if (is_late) {
-		p->suspect_count = estimate_growth(jobs, count, loss_until(p, free));
-		p->has_estimates = true;
-		p->estimated_from_free = p->reference_free;
-		p->reference_free = p->measured_free;
-		p->free_at_first_end = free;
-	} else if (is_first || replaces_first) {
-		count_loss_from(p, free);
-	}
-	p->has_baseline = true;
-	p->free_at_last_end = free;
-	for (uint32_t i = 0; i < count; i++) {
-		if (jobs[i].holding == NULL)
-			continue;
-		jobs[i].holding->forgets_growth |= replaces_first;
-		record_job(&jobs[i], is_late);
-	}
-	/* A measurement that began earlier may have passed the cause before that had grown. */
-	if (p->has_estimates && p->was_critical)
-		use_estimates(p, jobs, count);
-	p->awaits_next_measurement = p->has_estimates && !was_steady;
-}
-
-uint64_t job_holding_growth(const struct job_holding *holding)
-{
-	return holding->used - holding->baseline;
-}
-
-bool disk_pressure_is_from_jobs(const struct disk_pressure *p, uint64_t growth)
-{
-	const uint64_t lost = loss_until(p, p->level.free);
-
-	return p->is_low && growth >= reserve_of(p->resource, p->level.total) && growth >= lost / 2;
-}
-
-/* The first measurement shows no growth. What is lost during one may be missing from it. */
-bool disk_pressure_is_from_elsewhere(const struct disk_pressure *p, uint64_t growth)
-{
-	const uint64_t lost = loss_until(p, p->measured_free);
-	const bool is_clear =
-		disk_pressure_is_critical(p) || lost >= 2 * reserve_of(p->resource, p->level.total);
-
-	return p->is_measured_again && !p->has_estimates && is_clear && growth < lost / 2;
+	p->previous_free = p->level.free;
+	p->previous_us = p->measurement.ended_us = now_us;
+	return verdict;
 }

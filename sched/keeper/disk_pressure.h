@@ -1,84 +1,100 @@
-/* Decides when the running jobs' directories are measured, and which job has filled a disk.
+/* Decides when the running jobs' directories are measured, and works out what shortage_rule.h needs to know
+ * of a disk's bytes, or of its inodes.
  *
- * A disk has two resources, bytes and inodes, and each is judged alone. Once one is low, the jobs are
- * measured, and again whenever a quarter of the rest has gone. Once it is critical, the job that has
- * grown the most since the first measurement is stopped, if the jobs together have taken at least half
- * of what was lost since then. So a job that only holds much is safe, and so are all jobs when
- * something else fills the disk.
+ * A job's growth is the difference between its latest measurement and the baseline, and the disk's loss is
+ * the difference between its free amounts at the same two times. A job that has started since the baseline
+ * had nothing then. Growth that exceeds the loss proves nothing.
  *
- * A disk can fill too fast for the first measurement. A later one replaces it if that finds the disk
- * steady, with room left. If the disk becomes critical instead, and measured growth does not explain
- * that, the files' times stand in for a measurement from when the disk last had room. They can accuse
- * the wrong job, but only one that was writing to large files as the disk filled. */
+ * The baseline is the latest measurement at which the disk was not low, or was idle. Growth that has stopped
+ * while the disk goes on filling counts as neither growth nor loss, so a job that only holds much is safe. */
 #pragma once
 
-#include <stdbool.h>
-#include <stdint.h>
+#include "core/base/id.h"
+#include "sched/keeper/shortage_rule.h"
 
 enum disk_resource { RESOURCE_BYTES, RESOURCE_INODES, DISK_RESOURCE_COUNT };
+
+enum disk_stage {
+	DISK_HAS_ROOM,
+	DISK_IS_LOW,
+	DISK_NEEDS_CACHES, /* they make room, whatever is taking it */
+	DISK_IS_CRITICAL,  /* other jobs are about to be harmed */
+	DISK_IS_EXHAUSTED, /* so is the node itself */
+};
 
 struct disk_level {
 	uint64_t total; /* 0: it is not limited */
 	uint64_t free;
+	uint64_t consumed; /* the sum of all falls of `free`, which no deletion reduces */
+	bool is_quota;
 };
 
-uint64_t disk_level_low(enum disk_resource resource, uint64_t total);
-uint64_t disk_level_critical(enum disk_resource resource, uint64_t total);
+/* The free amount below which `stage` begins. */
+uint64_t disk_threshold(enum disk_resource resource, uint64_t total, enum disk_stage stage);
+enum disk_stage disk_stage_of(enum disk_resource resource, struct disk_level level);
 
 /* Starts as zero, except for `resource`. */
 struct disk_pressure {
 	enum disk_resource resource;
 	struct disk_level level;
-	bool is_low;
-	bool is_measured,
-		is_measured_again; /* whether measurements have begun since it became low */
-	bool has_baseline;         /* one has ended */
-	bool was_critical;         /* as the latest began */
-	uint64_t reference_free;   /* from which the loss is counted */
-	uint64_t measured_free;
-	uint64_t free_at_first_end, free_at_last_end; /* of the measurements */
-	bool awaits_next_measurement;                 /* it is due at once */
-	bool has_estimates;                           /* that are neither used nor dropped yet */
-	uint64_t estimated_from_free;                 /* the reference for them */
-	uint32_t suspect_count;                       /* of jobs that have an ESTIMATE_CHANGED */
+	enum disk_stage stage;
+	uint64_t baseline_free, baseline_consumed;
+	uint64_t apparent_growth; /* the most since the baseline, with what proves nothing */
+	struct {
+		uint64_t began_us, ended_us;
+		struct disk_level level;     /* as it began */
+		enum disk_stage stage;       /* likewise */
+	} measurement;                       /* the latest, or the one in progress */
+	uint64_t previous_free, previous_us; /* at the end of the latest */
+	uint64_t latest_start_us;            /* of a job */
+	uint64_t routine_due_us;
 };
 
-/* What a job may have added before a late first measurement. The more reliable comes first. */
-enum growth_estimate { ESTIMATE_CREATED, ESTIMATE_CHANGED, GROWTH_ESTIMATE_COUNT };
+struct job_size {
+	uint64_t apparent;  /* all of its files */
+	uint64_t exclusive; /* the part that certainly takes room */
+	uint64_t shared;    /* the part that other files have too */
+};
 
 /* What one job holds of one resource. Starts as zero. */
 struct job_holding {
-	bool has_baseline;
-	bool forgets_growth; /* the next measurement becomes the baseline */
-	uint64_t baseline, used;
-	uint64_t estimates[GROWTH_ESTIMATE_COUNT];
+	bool is_measured;
+	struct job_size baseline, latest;
+	enum shortage_action due_action; /* for the caller */
 };
 
 /* One job's part of a measurement. */
 struct measured_job {
 	struct job_holding *holding; /* NULL if the job has ended meanwhile */
-	bool is_new;                 /* it has started since the disk last had room */
-	/* `created` and `changed` count from then, or from the job's start if that is later. */
-	uint64_t used, created, changed;
+	struct job_size size;
+	/* Its directory may have had files at its start, so its first measurement is its baseline. Of the
+	 * steps with the same ID, which share the directory, only one counts. id_none for other jobs. */
+	struct id shared_directory;
+	bool is_leaving; /* it gives its room back without being stopped */
+	bool runs_once;
+	/* Set by disk_pressure_end_measurement(). */
+	uint64_t growth;
+	bool is_duplicate;
 };
 
-/* `earlier_free`: at the time from which files count as `created`; 0 if it is unknown. */
-void disk_pressure_update(struct disk_pressure *p, struct disk_level level, uint64_t earlier_free);
-bool disk_pressure_is_critical(const struct disk_pressure *p);
-/* Whether caches are to make room, whatever is taking it. */
-bool disk_pressure_needs_caches(const struct disk_pressure *p);
-bool disk_pressure_wants_measurement(const struct disk_pressure *p);
-void disk_pressure_begin_measurement(struct disk_pressure *p);
-/* Only if `is_measured`. `free` is what was free once all jobs had been measured. */
-void disk_pressure_end_measurement(struct disk_pressure *p, uint64_t free,
-				   const struct measured_job *jobs, uint32_t count);
+struct disk_verdict {
+	uint32_t
+		filler; /* the job that would be stopped if the disk ran out now, or NO_DISK_FILLER */
+	enum shortage_action action;
+	bool is_from_elsewhere; /* the jobs are clearly not what is filling the disk */
+};
 
-/* Once a job has been stopped for a loss, these keep that loss from counting against another. */
-void disk_pressure_forget_loss(struct disk_pressure *p);
-void job_holding_forget_growth(struct job_holding *holding);
+#define NO_DISK_FILLER UINT32_MAX
 
-uint64_t job_holding_growth(const struct job_holding *holding);
-/* Whether jobs that have grown by this much together are the cause. */
-bool disk_pressure_is_from_jobs(const struct disk_pressure *p, uint64_t growth);
-/* Whether so much has been lost that they clearly are not. */
-bool disk_pressure_is_from_elsewhere(const struct disk_pressure *p, uint64_t growth);
+void disk_pressure_update(struct disk_pressure *p, struct disk_level level);
+/* No job has run until now, or since the disk had this level. */
+void disk_pressure_restart(struct disk_pressure *p, struct disk_level level);
+void disk_pressure_note_start(struct disk_pressure *p, uint64_t started_us);
+
+/* When the next measurement is due, if jobs are running. */
+uint64_t disk_pressure_due_us(const struct disk_pressure *p);
+void disk_pressure_begin_measurement(struct disk_pressure *p, uint64_t now_us);
+/* Update the level first, to one that was read after the last job had been measured. */
+struct disk_verdict disk_pressure_end_measurement(struct disk_pressure *p,
+						  struct measured_job *jobs, uint32_t count,
+						  uint64_t now_us);

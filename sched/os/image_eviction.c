@@ -7,12 +7,12 @@
 #include <stdlib.h>
 #include <sys/file.h>
 #include <sys/stat.h>
-#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "core/base/grow.h"
 #include "core/base/minmax.h"
 #include "core/os/directory.h"
+#include "core/os/disk_capacity.h"
 #include "core/os/fd.h"
 
 #define ENTRIES_MAX      65536u /* further ones are neither counted nor evicted */
@@ -201,13 +201,13 @@ static void evict_oldest(const struct image_caches *caches, struct listing *list
 
 void image_caches_trim(const struct image_caches *caches)
 {
-	struct statvfs disk;
+	struct disk_capacity disk;
 	struct stat st;
 
-	if (fstatvfs(caches->accounts_fd, &disk) != 0 || fstat(caches->accounts_fd, &st) != 0)
+	if (!disk_capacity_read(caches->accounts_fd, &disk) || fstat(caches->accounts_fd, &st) != 0)
 		return;
-	const uint64_t free_bytes = (uint64_t)disk.f_bavail * disk.f_frsize;
-	const uint64_t used_bytes = (uint64_t)(disk.f_blocks - disk.f_bfree) * disk.f_frsize;
+	const uint64_t free_bytes = disk.bytes.free;
+	const uint64_t used_bytes = disk.bytes.total - min_u64(free_bytes, disk.bytes.total);
 	struct listing listing = {.disk = st.st_dev, .disk_used_bytes = used_bytes};
 
 	if (used_bytes <= free_bytes)

@@ -10,6 +10,7 @@
 #include <sys/sysmacros.h>
 
 #include "core/base/grow.h"
+#include "core/os/fd.h"
 #include "sched/os/procfs.h"
 
 #define FILES_MAX   65536u
@@ -46,13 +47,15 @@ static void add_descriptor(struct search *s, int directory, const char *name)
 	struct statx st;
 
 	/* Without the flag, a file server that hangs would be asked. */
-	if (statx(directory, name, AT_STATX_DONT_SYNC, STATX_BASIC_STATS | STATX_BTIME, &st) != 0 ||
+	if (statx(directory, name, AT_STATX_DONT_SYNC, STATX_BASIC_STATS, &st) != 0 ||
 	    !S_ISREG(st.stx_mode) || st.stx_nlink != 0 || !is_open_for_writing(directory, name))
 		return;
 	if (makedev(st.stx_dev_major, st.stx_dev_minor) != s->device || s->count == FILES_MAX ||
 	    !is_first_sighting(s, st.stx_ino))
 		return;
-	tree_usage_add_file(s->usage, (struct disk_use){st.stx_blocks * BLOCK_BYTES, 1}, &st);
+	AUTO_FD fd = openat(directory, name, O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
+
+	tree_usage_add_file(fd, st.stx_blocks * BLOCK_BYTES, s->usage);
 }
 
 static void add_descriptors(struct search *s, const char *path)

@@ -2,39 +2,43 @@
 #include "sched/report/disk_room.h"
 
 #include <errno.h>
-#include <sys/statvfs.h>
 
+#include "core/os/disk_capacity.h"
 #include "sched/proto/files/disk_reserve.h"
 
-#define UNCHECKED_BYTES_MAX (128u << 10)
+/* The next check comes after this part of the free space, within these bounds. */
+#define UNCHECKED_DIVISOR   1024u
+#define UNCHECKED_BYTES_MIN (128u << 10)
+#define UNCHECKED_BYTES_MAX (4u << 20)
 
-static bool fits(const struct statvfs *disk, uint64_t size)
+static bool fits(struct disk_amount disk, uint64_t size)
 {
-	const uint64_t disk_size = (uint64_t)disk->f_blocks * disk->f_frsize;
-	const uint64_t free_bytes = (uint64_t)disk->f_bavail * disk->f_frsize;
-
 	/* Some file systems state no size. */
-	if (disk_size == 0 || free_bytes >= disk_reserve_bytes(disk_size) + size)
+	if (disk.total == 0 || disk.free >= disk_reserve_bytes(disk.total) + size)
 		return true;
-	errno = ENOSPC;
+	errno = disk.is_quota ? EDQUOT : ENOSPC;
 	return false;
 }
 
 bool disk_has_room(int fd, uint64_t size)
 {
-	struct statvfs disk;
+	struct disk_capacity disk;
 
-	return fstatvfs(fd, &disk) != 0 || fits(&disk, size);
+	return !disk_capacity_read(fd, &disk) || fits(disk.bytes, size);
 }
 
 bool disk_room_take(uint64_t size)
 {
-	static uint64_t unchecked_bytes;
-	struct statvfs disk;
+	static uint64_t unchecked_bytes, allowance = UNCHECKED_BYTES_MIN;
+	struct disk_capacity disk;
 
 	unchecked_bytes += size;
-	if (unchecked_bytes <= UNCHECKED_BYTES_MAX)
+	if (unchecked_bytes <= allowance)
 		return true;
 	unchecked_bytes = 0;
-	return statvfs(".", &disk) != 0 || fits(&disk, size);
+	if (!disk_capacity_read_path(".", &disk))
+		return true;
+	allowance = min_u64(max_u64(disk.bytes.free / UNCHECKED_DIVISOR, UNCHECKED_BYTES_MIN),
+			    UNCHECKED_BYTES_MAX);
+	return fits(disk.bytes, size);
 }

@@ -7,9 +7,9 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <sys/mman.h>
-#include <sys/statvfs.h>
 
 #include "core/base/text.h"
+#include "core/os/disk_capacity.h"
 #include "sched/proto/files/job_files.h"
 
 #define HINTS_SIZE 4096u
@@ -87,17 +87,20 @@ bool report_has_seen_damage(void)
 
 static bool lacks_inodes(void)
 {
-	struct statvfs disk;
+	struct disk_capacity disk;
 
-	return statvfs(".", &disk) == 0 && disk.f_files > 0 && disk.f_favail == 0;
+	return disk_capacity_read_path(".", &disk) && disk.inodes.total > 0 &&
+	       disk.inodes.free == 0;
 }
 
 bool report_errno(const char *action, const char *path)
 {
-	if (errno != ENOSPC)
+	const char *what = errno == EDQUOT ? "the worker's disk quota is full" : FILES_NO_ROOM_TEXT;
+
+	if (errno != ENOSPC && errno != EDQUOT)
 		return report("cannot %s%s: %s", action, path, strerror(errno));
 	has_seen_full_disk = true;
-	return report("cannot %s%s: " FILES_NO_ROOM_TEXT "%s", action, path,
+	return report("cannot %s%s: %s%s", action, path, what,
 		      lacks_inodes() ? ": it has no free inodes" : "");
 }
 

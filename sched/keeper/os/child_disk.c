@@ -1,22 +1,15 @@
 /* Applies disk_pressure.h to the keeper's children, and tells the agent what they hold. */
+#include <inttypes.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 
 #include "core/base/minmax.h"
 #include "core/base/must.h"
-#include "core/base/text.h"
 #include "core/os/clock.h"
 #include "sched/keeper/os/children_internal.h"
 
-/* Unless it is urgent, the next measurement waits this many times as long as the last has taken. */
-#define REST_FACTOR     10u
-#define REST_MIN_US     UINT64_C(20000)
 #define SURVEY_LIMIT_US (1800 * SECOND_US) /* by then it is stuck in a mount, and not only slow */
-
-#define FOR_EACH_RESOURCE(disk, resource)                                                          \
-	for (uint32_t disk = 0; disk < JOB_DISK_COUNT; disk++)                                     \
-		for (uint32_t resource = 0; resource < DISK_RESOURCE_COUNT; resource++)
 
 void children_watch_disks(struct children *c, const char *data_dir)
 {
@@ -33,30 +26,41 @@ int children_disk_fd(const struct children *c)
 	return c->disks.sampler ? disk_sampler_fd(c->disks.sampler) : -1;
 }
 
+static void note_latest_start(struct children *c)
+{
+	if (LIST_EMPTY(&c->running))
+		return;
+	FOR_EACH_RESOURCE (disk, i)
+		disk_pressure_note_start(&c->disks.pressure[disk][i],
+					 LIST_FIRST(&c->running)->started_us);
+}
+
 void children_tell_disk_watch(struct children *c)
 {
+	struct disk_watch *watch = &c->disks;
 	const bool has_jobs = !LIST_EMPTY(&c->running);
 
-	if (c->disks.sampler != NULL && c->disks.has_jobs != has_jobs)
-		disk_sampler_set_busy(c->disks.sampler, has_jobs);
-	c->disks.has_jobs = has_jobs;
+	if (watch->sampler != NULL && watch->has_jobs != has_jobs)
+		disk_sampler_set_busy(watch->sampler, has_jobs);
+	if (!watch->has_jobs)
+		FOR_EACH_RESOURCE (disk, i)
+			disk_pressure_restart(&watch->pressure[disk][i],
+					      watch->sample.levels[disk][i]);
+	watch->has_jobs = has_jobs;
+	note_latest_start(c);
 }
 
 /* --- Samples --- */
 
-static void forget_holdings(struct children *c, enum job_disk disk, enum disk_resource resource)
+static bool has_reached(const struct disk_watch *watch, enum job_disk disk, enum disk_stage stage)
 {
-	struct child *child;
-
-	LIST_FOREACH (child, &c->running, link) {
-		child->holdings[disk][resource] = (struct job_holding){0};
-	}
+	return watch->pressure[disk][RESOURCE_BYTES].stage >= stage ||
+	       watch->pressure[disk][RESOURCE_INODES].stage >= stage;
 }
 
-static bool is_low(const struct disk_watch *watch, enum job_disk disk)
+static struct disk_filler *filler_of(struct disk_watch *watch, enum job_disk disk)
 {
-	return watch->pressure[disk][RESOURCE_BYTES].is_low ||
-	       watch->pressure[disk][RESOURCE_INODES].is_low;
+	return disk == DISK_OF_DATA ? &watch->status.filler : &watch->status.launcher_disk.filler;
 }
 
 static void describe_disks(struct disk_watch *watch)
@@ -64,11 +68,11 @@ static void describe_disks(struct disk_watch *watch)
 	const struct disk_level *levels = watch->sample.levels[DISK_OF_LAUNCHER];
 	struct keeper_status *status = &watch->status;
 
-	if (!is_low(watch, DISK_OF_DATA)) {
+	if (!has_reached(watch, DISK_OF_DATA, DISK_IS_LOW)) {
 		status->measurement = status->free_bytes = status->job_bytes = 0;
 		status->filler = (struct disk_filler){0};
 	}
-	if (!is_low(watch, DISK_OF_LAUNCHER))
+	if (!has_reached(watch, DISK_OF_LAUNCHER, DISK_IS_LOW))
 		status->launcher_disk.filler = (struct disk_filler){0};
 	status->launcher_disk.is_read_only = watch->sample.launcher_is_read_only;
 	status->launcher_disk.total_bytes = levels[RESOURCE_BYTES].total;
@@ -80,25 +84,20 @@ static void describe_disks(struct disk_watch *watch)
 void children_read_disks(struct children *c)
 {
 	struct disk_watch *watch = &c->disks;
-	const struct disk_sample previous = watch->sample;
+	const uint64_t period = watch->sample.period;
 
 	watch->sample = disk_sampler_take(watch->sampler);
 	FOR_EACH_RESOURCE (disk, i) {
-		struct disk_pressure *pressure = &watch->pressure[disk][i];
+		const struct disk_level level = watch->sample.levels[disk][i];
+		/* The keeper may have missed the first sample after a rest. */
+		const struct disk_level first = {.total = level.total,
+						 .free = level.free + level.consumed};
 
-		/* A full disk may have had room only in a sample that the keeper has not seen. */
-		if (disk_pressure_is_critical(pressure) &&
-		    watch->sample.room[disk][i].boot_us > previous.room[disk][i].boot_us) {
-			pressure->is_low = false;
-			forget_holdings(c, disk, i);
-		}
-		const bool was_low = pressure->is_low;
-
-		disk_pressure_update(pressure, watch->sample.levels[disk][i],
-				     watch->sample.room[disk][i].free);
-		if (was_low && !pressure->is_low)
-			forget_holdings(c, disk, i);
+		disk_pressure_update(&watch->pressure[disk][i], level);
+		if (watch->sample.period != period)
+			disk_pressure_restart(&watch->pressure[disk][i], first);
 	}
+	note_latest_start(c);
 	describe_disks(watch);
 }
 
@@ -113,38 +112,9 @@ uint64_t children_survey_due_us(const struct children *c)
 		return watch->survey_started_us + SURVEY_LIMIT_US;
 	if (LIST_EMPTY(&c->running))
 		return UINT64_MAX;
-	FOR_EACH_RESOURCE (disk, i) {
-		const struct disk_pressure *pressure = &watch->pressure[disk][i];
-		const bool is_urgent =
-			!pressure->is_measured || pressure->awaits_next_measurement ||
-			(disk_pressure_needs_caches(pressure) && !watch->trims_caches[disk]) ||
-			(disk_pressure_is_critical(pressure) && !pressure->was_critical);
-
-		if (disk_pressure_wants_measurement(pressure))
-			due_us = min_u64(due_us, is_urgent ? 0 : watch->next_survey_us);
-	}
-	return due_us;
-}
-
-/* When the low resources that lack a baseline last had room. 0 if there are none, or it is unknown. */
-static uint64_t unmeasured_since_s(const struct disk_watch *watch)
-{
-	uint64_t since_s = 0;
-
 	FOR_EACH_RESOURCE (disk, i)
-		if (watch->pressure[disk][i].is_low && !watch->pressure[disk][i].has_baseline)
-			since_s = max_u64(since_s, watch->sample.room[disk][i].wall_s);
-	return since_s;
-}
-
-static bool needs_caches(const struct disk_watch *watch, enum job_disk disk)
-{
-	const struct disk_filler *filler =
-		disk == DISK_OF_DATA ? &watch->status.filler : &watch->status.launcher_disk.filler;
-
-	return !id_is_none(filler->job) ||
-	       disk_pressure_needs_caches(&watch->pressure[disk][RESOURCE_BYTES]) ||
-	       disk_pressure_needs_caches(&watch->pressure[disk][RESOURCE_INODES]);
+		due_us = min_u64(due_us, disk_pressure_due_us(&watch->pressure[disk][i]));
+	return due_us;
 }
 
 void children_start_survey(struct children *c, uint64_t now_us)
@@ -156,205 +126,166 @@ void children_start_survey(struct children *c, uint64_t now_us)
 	if (watch->survey != NULL) {
 		kill(watch->survey->pid, SIGKILL);
 		children_finish_survey(c, now_us);
-		watch->next_survey_us = now_us;
 		return;
 	}
 	FOR_EACH_RESOURCE (disk, i)
-		disk_pressure_begin_measurement(&watch->pressure[disk][i]);
+		disk_pressure_begin_measurement(&watch->pressure[disk][i], now_us);
 	for (uint32_t disk = 0; disk < JOB_DISK_COUNT; disk++)
-		watch->trims_caches[disk] = needs_caches(watch, disk);
+		watch->trims_caches[disk] = !id_is_none(filler_of(watch, disk)->job) ||
+					    has_reached(watch, disk, DISK_NEEDS_CACHES);
 	if (watch->trims_caches[DISK_OF_DATA])
 		janitor_trim_caches(&c->janitor, now_us);
 	watch->survey_started_us = now_us;
-	watch->survey_free_bytes = watch->pressure[DISK_OF_DATA][RESOURCE_BYTES].level.free;
-	watch->survey = job_survey_start(c, unmeasured_since_s(watch));
+	watch->survey = job_survey_start(c);
 }
 
-static uint64_t amount_of(struct disk_use use, enum disk_resource resource)
+static struct job_size size_of(const struct tree_usage *usage, enum disk_resource resource)
 {
-	return resource == RESOURCE_BYTES ? use.bytes : use.inodes;
-}
+	const uint64_t inexact =
+		min_u64(usage->shared_bytes + usage->uncertain_bytes, usage->bytes);
 
-static struct tree_usage usage_on(const struct disk_watch *watch, const struct surveyed_job *job,
-				  enum job_disk disk)
-{
-	const struct tree_usage *launched = &job->usage[DISK_OF_LAUNCHER];
-	struct tree_usage usage = job->usage[disk];
-
-	if (disk == DISK_OF_DATA && watch->sample.launcher_shares_disk) {
-		disk_use_add(&usage.all, launched->all);
-		disk_use_add(&usage.created, launched->created);
-		disk_use_add(&usage.changed, launched->changed);
-	}
-	return usage;
+	if (resource == RESOURCE_INODES)
+		return (struct job_size){.apparent = usage->inodes, .exclusive = usage->inodes};
+	return (struct job_size){.apparent = usage->bytes,
+				 .exclusive = usage->bytes - inexact,
+				 .shared = usage->shared_bytes};
 }
 
 static struct measured_job describe_job(struct children *c, const struct surveyed_job *surveyed,
 					enum job_disk disk, enum disk_resource resource)
 {
-	const struct tree_usage usage = usage_on(&c->disks, surveyed, disk);
 	struct child *child = children_find(c, surveyed->leader);
-	struct measured_job job = {.used = amount_of(usage.all, resource),
-				   .created = amount_of(usage.created, resource),
-				   .changed = amount_of(usage.changed, resource)};
+	struct measured_job job = {.size = size_of(&surveyed->usage[disk], resource)};
 
 	if (child == NULL)
 		return job;
 	job.holding = &child->holdings[disk][resource];
-	job.is_new = child->started_us >= c->disks.sample.room[disk][resource].boot_us;
-	/* A shared workdir may have the files of earlier steps. */
-	if (job.is_new && !child->shares_workdir)
-		job.created = job.used;
+	if (child->shares_workdir)
+		job.shared_directory = child->attempt.job;
+	job.is_leaving = child->is_packer || child->is_evicted || child->phase == PHASE_ENDING ||
+			 children_command_has_ended(c, child->tree.leader);
 	return job;
 }
 
-static void record_resource(struct children *c, const struct job_survey *survey, enum job_disk disk,
-			    enum disk_resource resource)
+/* A job stays named while the disk is idle. */
+static void forget_filler_if_ended(struct children *c, struct disk_filler *filler)
+{
+	const struct child *child = LIST_FIRST(&c->running);
+
+	while (child != NULL && !id_equal(child->attempt.job, filler->job))
+		child = LIST_NEXT(child, link);
+	if (child == NULL)
+		*filler = (struct disk_filler){0};
+}
+
+static void blame_job(struct children *c, struct child *child, enum job_disk disk,
+		      enum disk_resource resource, enum shortage_action action)
+{
+	struct job_holding *holding = &child->holdings[disk][resource];
+	struct disk_filler *named = filler_of(&c->disks, disk);
+
+	*named = (struct disk_filler){.job = child->attempt.job};
+	*(resource == RESOURCE_BYTES ? &named->bytes : &named->inodes) = holding->latest.exclusive;
+	if (action == SHORTAGE_WAIT)
+		return;
+	child->is_evicted = true;
+	holding->due_action = action;
+	c->disks.eviction_count++;
+}
+
+static void judge_resource(struct children *c, const struct job_survey *survey, enum job_disk disk,
+			   enum disk_resource resource, uint64_t now_us)
 {
 	struct disk_pressure *pressure = &c->disks.pressure[disk][resource];
-	const struct disk_level level = survey->levels[disk][resource];
-
-	if (!pressure->is_measured)
-		return;
 	struct measured_job *jobs = must_calloc(survey->count, sizeof(*jobs));
-
-	for (uint32_t i = 0; i < survey->count; i++)
-		jobs[i] = describe_job(c, &survey->jobs[i], disk, resource);
-	disk_pressure_end_measurement(pressure,
-				      level.total != 0 ? level.free : pressure->level.free, jobs,
-				      survey->count);
-	free(jobs);
-}
-
-/* A job whose command has ended gives its room back by itself. */
-static bool may_fill_disk(struct children *c, const struct child *child)
-{
-	return !child->is_packer && !child->is_evicted && child->phase != PHASE_ENDING &&
-	       !children_command_has_ended(c, child->tree.leader);
-}
-
-static struct child *find_filler(struct children *c, enum job_disk disk,
-				 enum disk_resource resource)
-{
-	struct child *child, *filler = NULL;
-	uint64_t total = 0, largest = 0;
-
-	LIST_FOREACH (child, &c->running, link) {
-		const uint64_t growth = job_holding_growth(&child->holdings[disk][resource]);
-
-		if (growth == 0 || !may_fill_disk(c, child))
-			continue;
-		total += growth;
-		if (growth > largest) {
-			largest = growth;
-			filler = child;
-		}
-	}
-	return disk_pressure_is_from_jobs(&c->disks.pressure[disk][resource], total) ? filler
-										     : NULL;
-}
-
-static void forget_loss(struct children *c, const struct child *filler, enum job_disk disk,
-			enum disk_resource resource)
-{
-	struct child *child;
-
-	disk_pressure_forget_loss(&c->disks.pressure[disk][resource]);
-	LIST_FOREACH (child, &c->running, link) {
-		if (child != filler)
-			job_holding_forget_growth(&child->holdings[disk][resource]);
-	}
-}
-
-static void judge_resource(struct children *c, enum job_disk disk, enum disk_resource resource)
-{
-	struct keeper_status *status = &c->disks.status;
-	struct disk_filler *named =
-		disk == DISK_OF_DATA ? &status->filler : &status->launcher_disk.filler;
-	struct child *filler = find_filler(c, disk, resource);
-
-	if (filler == NULL)
-		return;
-	const uint64_t used = filler->holdings[disk][resource].used;
-
-	*named = (struct disk_filler){.job = filler->attempt.job};
-	*(resource == RESOURCE_BYTES ? &named->bytes : &named->inodes) = used;
-	if (!disk_pressure_is_critical(&c->disks.pressure[disk][resource]))
-		return;
-	filler->is_evicted = true;
-	forget_loss(c, filler, disk, resource);
-	c->disks.evictions[c->disks.eviction_count++] = (struct disk_eviction){
-		filler->tree.leader, resource, used, c->disks.pressure[disk][resource].level.total};
-}
-
-/* `ended_bytes` belong to jobs that have ended during the survey, and may all be growth. */
-static bool jobs_take_data_disk(const struct children *c, uint64_t ended_bytes)
-{
-	const struct child *child;
-	uint64_t growth = ended_bytes;
-
-	LIST_FOREACH (child, &c->running, link) {
-		growth += job_holding_growth(&child->holdings[DISK_OF_DATA][RESOURCE_BYTES]);
-	}
-	return !disk_pressure_is_from_elsewhere(&c->disks.pressure[DISK_OF_DATA][RESOURCE_BYTES],
-						growth);
-}
-
-static void apply_survey(struct children *c, const struct job_survey *survey)
-{
-	struct disk_watch *watch = &c->disks;
-	uint64_t ended_bytes = 0;
+	uint64_t held = 0;
 
 	for (uint32_t i = 0; i < survey->count; i++) {
-		const uint64_t bytes = usage_on(watch, &survey->jobs[i], DISK_OF_DATA).all.bytes;
+		jobs[i] = describe_job(c, &survey->jobs[i], disk, resource);
+		held += jobs[i].size.apparent;
+	}
+	disk_pressure_update(pressure, survey->sample.levels[disk][resource]);
+	const struct disk_verdict verdict =
+		disk_pressure_end_measurement(pressure, jobs, survey->count, now_us);
 
-		watch->status.job_bytes += bytes;
-		if (children_find(c, survey->jobs[i].leader) == NULL)
-			ended_bytes += bytes;
-	}
-	FOR_EACH_RESOURCE (disk, i) {
-		record_resource(c, survey, disk, i);
-		judge_resource(c, disk, i);
-	}
-	if (!jobs_take_data_disk(c, ended_bytes))
-		watch->status.job_bytes = 0;
+	free(jobs);
+	if (verdict.is_from_elsewhere)
+		*filler_of(&c->disks, disk) = (struct disk_filler){0};
+	if (verdict.filler != NO_DISK_FILLER)
+		blame_job(c, children_find(c, survey->jobs[verdict.filler].leader), disk, resource,
+			  verdict.action);
+	if (disk == DISK_OF_DATA && resource == RESOURCE_BYTES && !verdict.is_from_elsewhere)
+		c->disks.status.job_bytes = held;
 }
 
 void children_finish_survey(struct children *c, uint64_t now_us)
 {
 	struct disk_watch *watch = &c->disks;
 	struct job_survey *survey = watch->survey;
+	const bool is_usable = survey->is_complete && survey->sample.period == watch->sample.period;
 
 	watch->survey = NULL;
-	watch->next_survey_us =
-		now_us + max_u64((now_us - watch->survey_started_us) * REST_FACTOR, REST_MIN_US);
-	watch->status.job_bytes = watch->eviction_count = 0;
-	watch->status.filler = watch->status.launcher_disk.filler = (struct disk_filler){0};
-	if (survey->is_complete)
-		apply_survey(c, survey);
+	watch->status.job_bytes = 0;
+	FOR_EACH_RESOURCE (disk, i) {
+		forget_filler_if_ended(c, filler_of(watch, disk));
+		if (is_usable && survey->sample.levels[disk][i].total != 0)
+			judge_resource(c, survey, disk, i, now_us);
+	}
 	watch->status.measurement = ++watch->survey_count;
-	watch->status.free_bytes = watch->survey_free_bytes;
-	describe_disks(watch);
+	watch->status.free_bytes =
+		watch->pressure[DISK_OF_DATA][RESOURCE_BYTES].measurement.level.free;
 	job_survey_close(survey);
+	children_read_disks(c);
 }
 
-bool children_next_eviction(struct children *c, int32_t *pid, char reason[EVICTION_REASON_SIZE])
+/* --- Stopping a job --- */
+
+static void describe_eviction(const struct disk_pressure *pressure,
+			      const struct job_holding *holding, struct job_eviction *out)
 {
+	const bool is_bytes = pressure->resource == RESOURCE_BYTES;
+	const bool is_quota = pressure->level.is_quota;
+	const char *space = is_quota ? "disk quota" : "disk space";
+	const char *inodes = is_quota ? "quota of inodes" : "inodes";
+	const uint64_t used = holding->latest.exclusive;
+
+	out->reason =
+		holding->due_action == SHORTAGE_FAIL ? END_REASON_FILLED_DISK : END_REASON_SHORTAGE;
+	if (holding->due_action == SHORTAGE_REQUEUE)
+		snprintf(out->text, sizeof(out->text), "stopped: its worker ran out of %s",
+			 is_bytes ? space : inodes);
+	else if (is_bytes)
+		snprintf(out->text, sizeof(out->text),
+			 "killed: it was filling its worker's %s, where it had %" PRIu64
+			 " of %" PRIu64 " MiB",
+			 is_quota ? "disk quota" : "disk", used >> 20, pressure->level.total >> 20);
+	else
+		snprintf(out->text, sizeof(out->text),
+			 "killed: it was using up its worker's %s, and had created %" PRIu64
+			 " files",
+			 inodes, used);
+}
+
+bool children_next_eviction(struct children *c, struct job_eviction *out)
+{
+	struct child *child;
+
 	if (c->disks.eviction_count == 0)
 		return false;
-	const struct disk_eviction *eviction = &c->disks.evictions[--c->disks.eviction_count];
+	LIST_FOREACH (child, &c->running, link) {
+		FOR_EACH_RESOURCE (disk, i) {
+			struct job_holding *holding = &child->holdings[disk][i];
 
-	*pid = eviction->pid;
-	if (eviction->resource == RESOURCE_BYTES)
-		snprintf(reason, EVICTION_REASON_SIZE,
-			 "killed: it was filling its worker's disk, where it had %llu of %llu MiB",
-			 (unsigned long long)(eviction->used >> 20),
-			 (unsigned long long)(eviction->total >> 20));
-	else
-		snprintf(reason, EVICTION_REASON_SIZE,
-			 "killed: it was using up its worker's inodes, and had created %llu files",
-			 (unsigned long long)eviction->used);
-	return true;
+			if (holding->due_action == SHORTAGE_WAIT)
+				continue;
+			out->pid = child->tree.leader;
+			describe_eviction(&c->disks.pressure[disk][i], holding, out);
+			holding->due_action = SHORTAGE_WAIT;
+			return true;
+		}
+	}
+	c->disks.eviction_count = 0;
+	return false;
 }
 
 void children_postpone_eviction(struct children *c, int32_t pid)
@@ -363,9 +294,6 @@ void children_postpone_eviction(struct children *c, int32_t pid)
 
 	if (child != NULL)
 		child->is_evicted = false;
-	/* The next measurement would find the same job, so it is not urgent. */
-	FOR_EACH_RESOURCE (disk, i)
-		c->disks.pressure[disk][i].awaits_next_measurement = false;
 }
 
 const struct keeper_status *children_status(struct children *c)

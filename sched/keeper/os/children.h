@@ -71,9 +71,15 @@ void children_watch_disks(struct children *c, const char *data_dir);
 /* The descriptor to poll, or -1. Call children_read_disks() when it is readable. */
 int children_disk_fd(const struct children *c);
 void children_read_disks(struct children *c);
-#define EVICTION_REASON_SIZE 128u
+
+struct job_eviction {
+	int32_t pid;
+	enum end_reason reason;
+	char text[128];
+};
+
 /* Returns each child that has filled a disk once. Call it after children_reap(). */
-bool children_next_eviction(struct children *c, int32_t *pid, char reason[EVICTION_REASON_SIZE]);
+bool children_next_eviction(struct children *c, struct job_eviction *out);
 /* It still counts as filling the disk, so that no other job is killed in its place. */
 void children_postpone_eviction(struct children *c, int32_t pid);
 /* For the agent. Call it after each turn, also to follow a change of launcher_dir. */

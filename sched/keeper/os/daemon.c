@@ -350,14 +350,14 @@ static void collect_exited(struct keeper_daemon *d)
 
 static void evict_jobs(struct keeper_daemon *d)
 {
-	char reason[EVICTION_REASON_SIZE];
+	struct job_eviction job;
 
-	for (int32_t pid; children_next_eviction(d->children, &pid, reason);) {
+	while (children_next_eviction(d->children, &job)) {
 		const struct event event = make_event(EVENT_WAKE);
 
 		dispatch(d, &event);
-		if (!keeper_evict(d->keeper, pid, END_REASON_FILLED_DISK, reason, d->outbox))
-			children_postpone_eviction(d->children, pid);
+		if (!keeper_evict(d->keeper, job.pid, job.reason, job.text, d->outbox))
+			children_postpone_eviction(d->children, job.pid);
 		execute_effects(d, &event);
 	}
 }

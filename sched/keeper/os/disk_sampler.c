@@ -1,19 +1,21 @@
 /* `lock` guards all but the thread's own copies, and is never held during I/O. */
 #include "sched/keeper/os/disk_sampler.h"
 
+#include <fcntl.h>
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/eventfd.h>
 #include <sys/stat.h>
-#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "core/base/limits.h"
 #include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "core/os/clock.h"
+#include "core/os/disk_capacity.h"
+#include "core/os/fd.h"
 
 /* The next sample comes before a writer of this speed could reach the next threshold. */
 #define BYTES_PER_US    2000u
@@ -23,7 +25,10 @@
 /* While a low disk loses nothing, the interval doubles up to this. */
 #define STEADY_INTERVAL_US UINT64_C(50000)
 #define REPORT_INTERVAL_US (5 * SECOND_US)
-#define THREAD_STACK_SIZE  (64u << 10)
+/* Pending writes are flushed if they exceed this part of the free space, which bounds its lag. */
+#define PENDING_DIVISOR   8u
+#define PENDING_MIN_BYTES (UINT64_C(1) << 20)
+#define THREAD_STACK_SIZE (64u << 10)
 
 struct disk_sampler {
 	pthread_mutex_t lock;
@@ -44,69 +49,47 @@ static bool are_on_one_disk(const char *a, const char *b)
 	return stat(a, &x) == 0 && stat(b, &y) == 0 && x.st_dev == y.st_dev;
 }
 
-static bool is_low(enum disk_resource resource, struct disk_level level)
+static void set_level(struct disk_level *level, struct disk_amount amount)
 {
-	return level.free < disk_level_low(resource, level.total);
+	level->consumed += level->free - min_u64(amount.free, level->free);
+	level->total = amount.total;
+	level->free = amount.free;
+	level->is_quota = amount.is_quota;
 }
 
-/* The period includes the previous second, because a long write or allocation sets the file's times
- * only as it begins. `before` is the level at the previous sample. */
-static void record_room(struct last_room *room, struct disk_level before, struct disk_level level)
+static void read_disk(const char *path, enum job_disk disk, bool may_flush,
+		      struct disk_sample *sample)
 {
-	const uint64_t wall_s = clock_wall_us() / SECOND_US - 1;
+	struct disk_capacity now;
 
-	if (wall_s != room->wall_s) {
-		const uint64_t free_before = room->boot_us != 0 ? before.free : 0;
+	(void)disk_capacity_read_path(path, &now);
+	if (may_flush &&
+	    now.pending_bytes > max_u64(now.bytes.free / PENDING_DIVISOR, PENDING_MIN_BYTES)) {
+		AUTO_FD fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 
-		room->free = wall_s == room->wall_s + 1 ? room->free_in_last_second : free_before;
-		room->free_in_last_second = free_before;
+		(void)syncfs(fd);
+		(void)disk_capacity_read_path(path, &now);
 	}
-	room->free_in_last_second = max_u64(room->free_in_last_second, level.free);
-	room->free = max_u64(room->free, room->free_in_last_second);
-	room->wall_s = wall_s;
-	room->boot_us = clock_now_us();
-}
-
-/* Returns whether the disk is read-only. */
-static bool read_levels(const char *path, struct disk_level levels[DISK_RESOURCE_COUNT])
-{
-	struct statvfs fs = {0};
-
-	if (path[0] != '\0')
-		(void)statvfs(path, &fs);
-	levels[RESOURCE_BYTES] = (struct disk_level){(uint64_t)fs.f_blocks * fs.f_frsize,
-						     (uint64_t)fs.f_bavail * fs.f_frsize};
-	levels[RESOURCE_INODES] = (struct disk_level){fs.f_files, fs.f_favail};
-	return fs.f_flag & ST_RDONLY;
-}
-
-static void read_disk(const char *path, enum job_disk disk, struct disk_sample *sample)
-{
-	struct disk_level *levels = sample->levels[disk];
-	const struct disk_level before[] = {levels[RESOURCE_BYTES], levels[RESOURCE_INODES]};
-	const bool is_read_only = read_levels(path, levels);
-
+	set_level(&sample->levels[disk][RESOURCE_BYTES], now.bytes);
+	set_level(&sample->levels[disk][RESOURCE_INODES], now.inodes);
 	if (disk == DISK_OF_LAUNCHER)
-		sample->launcher_is_read_only = is_read_only;
-	for (uint32_t i = 0; i < DISK_RESOURCE_COUNT; i++)
-		if (!is_low(i, levels[i]))
-			record_room(&sample->room[disk][i], before[i], levels[i]);
+		sample->launcher_is_read_only = now.is_read_only;
 }
 
-static void read_disks(char paths[JOB_DISK_COUNT][KEEPER_TEXT_MAX], struct disk_sample *sample)
+static void read_disks(const char *data_dir, const char *launcher_dir, bool may_flush,
+		       struct disk_sample *sample)
 {
-	sample->launcher_shares_disk =
-		are_on_one_disk(paths[DISK_OF_LAUNCHER], paths[DISK_OF_DATA]);
-	read_disk(paths[DISK_OF_DATA], DISK_OF_DATA, sample);
-	read_disk(sample->launcher_shares_disk ? "" : paths[DISK_OF_LAUNCHER], DISK_OF_LAUNCHER,
+	sample->launcher_shares_disk = are_on_one_disk(launcher_dir, data_dir);
+	read_disk(data_dir, DISK_OF_DATA, may_flush, sample);
+	read_disk(sample->launcher_shares_disk ? "" : launcher_dir, DISK_OF_LAUNCHER, may_flush,
 		  sample);
 }
 
 static uint64_t safe_interval_us(enum disk_resource resource, struct disk_level level)
 {
-	const uint64_t threshold = is_low(resource, level)
-					   ? disk_level_critical(resource, level.total)
-					   : disk_level_low(resource, level.total) / 2;
+	const bool is_low = disk_stage_of(resource, level) >= DISK_IS_LOW;
+	const uint64_t threshold = disk_threshold(resource, level.total,
+						  is_low ? DISK_IS_CRITICAL : DISK_NEEDS_CACHES);
 	const uint64_t rest = level.free - min_u64(level.free, threshold);
 
 	if (level.total == 0)
@@ -117,24 +100,20 @@ static uint64_t safe_interval_us(enum disk_resource resource, struct disk_level 
 
 struct comparison {
 	uint64_t interval_us;
-	bool has_news; /* a resource is low or was, and has changed */
+	bool has_news;
 };
 
 static struct comparison compare(const struct disk_sample *before, const struct disk_sample *now)
 {
-	struct comparison result = {.interval_us = INTERVAL_MAX_US};
+	struct comparison result = {.interval_us = INTERVAL_MAX_US,
+				    .has_news = now->period != before->period};
 
-	for (uint32_t disk = 0; disk < JOB_DISK_COUNT; disk++) {
-		for (uint32_t i = 0; i < DISK_RESOURCE_COUNT; i++) {
-			const struct disk_level old = before->levels[disk][i];
-			const struct disk_level level = now->levels[disk][i];
+	FOR_EACH_RESOURCE (disk, i) {
+		const struct disk_level old = before->levels[disk][i];
+		const struct disk_level level = now->levels[disk][i];
 
-			result.interval_us =
-				min_u64(result.interval_us, safe_interval_us(i, level));
-			if ((is_low(i, level) || is_low(i, old)) &&
-			    (level.free != old.free || level.total != old.total))
-				result.has_news = true;
-		}
+		result.interval_us = min_u64(result.interval_us, safe_interval_us(i, level));
+		result.has_news |= level.free != old.free || level.total != old.total;
 	}
 	return result;
 }
@@ -162,19 +141,21 @@ static void rest(struct disk_sampler *s)
 	else if (!s->stopping)
 		pthread_cond_wait(&s->wakeup, &s->lock);
 	s->is_resting = false;
-	memset(s->sample.room, 0, sizeof(s->sample.room));
 }
 
 /* Releases the lock meanwhile. */
-static struct comparison take_sample(struct disk_sampler *s)
+static struct comparison take_sample(struct disk_sampler *s, bool has_rested)
 {
 	char paths[JOB_DISK_COUNT][KEEPER_TEXT_MAX];
 	struct disk_sample sample = s->sample;
+	const bool has_jobs = s->has_jobs;
 
+	if (has_rested)
+		sample = (struct disk_sample){.period = sample.period + 1};
 	memcpy(paths, s->paths, sizeof(paths));
 	s->is_reading = true;
 	pthread_mutex_unlock(&s->lock);
-	read_disks(paths, &sample);
+	read_disks(paths[DISK_OF_DATA], paths[DISK_OF_LAUNCHER], has_jobs, &sample);
 	pthread_mutex_lock(&s->lock);
 	s->is_reading = false;
 	const struct comparison result = compare(&s->sample, &sample);
@@ -187,11 +168,12 @@ static void *thread_main(void *argument)
 {
 	struct disk_sampler *s = argument;
 	uint64_t steady_us = INTERVAL_MIN_US, next_report_us = 0;
+	bool has_rested = true;
 
 	pthread_mutex_lock(&s->lock);
 	while (!s->stopping) {
 		const bool had_launcher_disk = has_launcher_disk(s);
-		const struct comparison result = take_sample(s);
+		const struct comparison result = take_sample(s, has_rested);
 		const bool is_report_due = had_launcher_disk != has_launcher_disk(s) ||
 					   (had_launcher_disk && clock_now_us() >= next_report_us);
 
@@ -202,7 +184,8 @@ static void *thread_main(void *argument)
 		steady_us = result.has_news ? INTERVAL_MIN_US
 					    : min_u64(2 * steady_us, STEADY_INTERVAL_US);
 		wait_us(s, max_u64(result.interval_us, steady_us));
-		if (!s->has_jobs)
+		has_rested = !s->has_jobs;
+		if (has_rested)
 			rest(s);
 	}
 	pthread_mutex_unlock(&s->lock);
@@ -264,11 +247,9 @@ struct disk_sample disk_sampler_take(struct disk_sampler *s)
 	return sample;
 }
 
-void disk_sampler_read_levels(const struct disk_sampler *s,
-			      struct disk_level levels[JOB_DISK_COUNT][DISK_RESOURCE_COUNT])
+void disk_sampler_refresh(const struct disk_sampler *s, struct disk_sample *sample)
 {
-	for (uint32_t disk = 0; disk < JOB_DISK_COUNT; disk++)
-		(void)read_levels(s->paths[disk], levels[disk]);
+	read_disks(s->paths[DISK_OF_DATA], s->paths[DISK_OF_LAUNCHER], false, sample);
 }
 
 /* Called with the lock held. If the thread cannot be created, the next call tries again. */

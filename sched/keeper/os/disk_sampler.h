@@ -6,16 +6,15 @@
 
 enum job_disk { DISK_OF_DATA, DISK_OF_LAUNCHER, JOB_DISK_COUNT };
 
+#define FOR_EACH_RESOURCE(disk, resource)                                                          \
+	for (uint32_t disk = 0; disk < JOB_DISK_COUNT; disk++)                                     \
+		for (uint32_t resource = 0; resource < DISK_RESOURCE_COUNT; resource++)
+
 struct disk_sample {
 	/* The launcher's are zero unless it has a disk of its own. */
 	struct disk_level levels[JOB_DISK_COUNT][DISK_RESOURCE_COUNT];
-	/* When each last had room: wall clock in seconds, and CLOCK_BOOTTIME. 0 if not since the thread
-	 * last rested. */
-	struct last_room {
-		uint64_t wall_s, boot_us; /* `wall_s` is the second before */
-		uint64_t free_in_last_second;
-		uint64_t free; /* the most since `wall_s` began */
-	} room[JOB_DISK_COUNT][DISK_RESOURCE_COUNT];
+	/* Counts the rests. What was lost during one is not in `consumed`, which starts again after it. */
+	uint64_t period;
 	bool launcher_shares_disk, launcher_is_read_only;
 };
 
@@ -23,13 +22,11 @@ struct disk_sampler;
 
 struct disk_sampler *disk_sampler_open(const char *data_dir);
 void disk_sampler_close(struct disk_sampler *sampler);
-/* Readable when a sample is worth taking: if a disk is low or has just been, and now and then for the
- * launcher's. */
+/* Readable when a level has changed, and now and then for the launcher's disk. */
 int disk_sampler_fd(const struct disk_sampler *sampler);
 struct disk_sample disk_sampler_take(struct disk_sampler *sampler);
-/* Read the levels without the thread, which can hang. For a forked child, so it takes no lock. */
-void disk_sampler_read_levels(const struct disk_sampler *sampler,
-			      struct disk_level levels[JOB_DISK_COUNT][DISK_RESOURCE_COUNT]);
+/* Bring a sample up to date without the thread, which can hang. For a forked child, so it takes no lock. */
+void disk_sampler_refresh(const struct disk_sampler *sampler, struct disk_sample *sample);
 
 void disk_sampler_set_busy(struct disk_sampler *sampler, bool has_jobs);
 /* "" for none. */

@@ -9,8 +9,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "core/base/minmax.h"
-#include "core/os/clock.h"
 #include "core/os/fd.h"
 #include "core/os/process.h"
 #include "sched/keeper/os/children_internal.h"
@@ -26,41 +24,44 @@ static size_t size_of_survey(uint32_t count)
 }
 
 static bool ask_launcher(const struct children *c, int fd, const struct child *child,
-			 struct tree_usage *usage)
+			 struct surveyed_job *job)
 {
 	const enum job_disk disk =
 		c->disks.sample.launcher_shares_disk ? DISK_OF_DATA : DISK_OF_LAUNCHER;
+	struct tree_usage *usage = &job->usage[disk];
 	struct launcher_request request = {.type = LAUNCHER_MEASURE,
 					   .force = c->disks.trims_caches[disk],
 					   .attempt = child->attempt,
 					   .supervisor = child->tree.supervisor,
-					   .uid = child->uid,
-					   .since_s = usage->since_s};
+					   .uid = child->uid};
 	struct launcher_reply reply;
 
 	if (!launcher_send_request(fd, &request, NULL) || !launcher_receive_reply(fd, &reply))
 		return false;
-	usage->all = (struct disk_use){reply.used.bytes, reply.used.inodes};
-	usage->created = (struct disk_use){reply.created.bytes, reply.created.inodes};
-	usage->changed = (struct disk_use){reply.changed.bytes, reply.changed.inodes};
-	return true;
+	usage->bytes += reply.used.bytes;
+	usage->inodes += reply.used.inodes;
+	usage->shared_bytes += reply.used.shared_bytes;
+	usage->uncertain_bytes += reply.used.uncertain_bytes;
+	return reply.type == LAUNCHER_READY;
 }
 
-static void measure_launched_jobs(const struct children *c, struct job_survey *survey)
+/* A job that is missing from one measurement would seem to have grown at the next. */
+static bool measure_launched_jobs(const struct children *c, struct job_survey *survey)
 {
 	struct surveyed_job *job = survey->jobs;
+	bool is_complete = true;
 	int fd = -1;
 
-	for (const struct child *child = LIST_FIRST(&c->running); child;
+	for (const struct child *child = LIST_FIRST(&c->running); child && is_complete;
 	     child = LIST_NEXT(child, link), job++) {
 		if (child->tree.supervisor == 0)
 			continue;
 		if (fd < 0)
 			fd = launcher_client_dial();
-		if (fd < 0 || !ask_launcher(c, fd, child, &job->usage[DISK_OF_LAUNCHER]))
-			break;
+		is_complete = fd >= 0 && ask_launcher(c, fd, child, job);
 	}
 	fd_close(fd);
+	return is_complete;
 }
 
 /* The attempt's directory has its output, and its workdir if that is private. */
@@ -97,26 +98,18 @@ static _Noreturn void run_survey(const struct children *c, struct job_survey *su
 		(void)janitor_enter_namespace(&c->janitor);
 	process_become_helper("witan-survey");
 	prctl(PR_SET_PDEATHSIG, SIGKILL);
-	measure_launched_jobs(c, survey);
+	if (!measure_launched_jobs(c, survey))
+		_exit(1);
 	LIST_FOREACH (child, &c->running, link) {
 		measure_spool(c, child, &job++->usage[DISK_OF_DATA]);
 	}
-	disk_sampler_read_levels(c->disks.sampler, survey->levels);
+	survey->sample = c->disks.sample;
+	disk_sampler_refresh(c->disks.sampler, &survey->sample);
 	survey->is_complete = true;
 	_exit(0);
 }
 
-static uint64_t job_since_s(const struct child *child, uint64_t since_s)
-{
-	const uint64_t age_us = clock_now_us() - child->started_us;
-
-	/* Only in a shared workdir do the files' times matter for a job that is new. */
-	if (since_s == 0 && !child->shares_workdir)
-		return 0;
-	return max_u64(since_s, (clock_wall_us() - age_us) / SECOND_US);
-}
-
-struct job_survey *job_survey_start(const struct children *c, uint64_t since_s)
+struct job_survey *job_survey_start(const struct children *c)
 {
 	const struct child *child;
 	uint32_t count = 0;
@@ -130,10 +123,7 @@ struct job_survey *job_survey_start(const struct children *c, uint64_t since_s)
 	if (survey == MAP_FAILED)
 		return NULL;
 	LIST_FOREACH (child, &c->running, link) {
-		const struct tree_usage usage = {.since_s = job_since_s(child, since_s)};
-
-		survey->jobs[survey->count++] = (struct surveyed_job){.leader = child->tree.leader,
-								      .usage = {usage, usage}};
+		survey->jobs[survey->count++].leader = child->tree.leader;
 	}
 	const pid_t pid = fork();
 

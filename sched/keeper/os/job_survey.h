@@ -18,12 +18,11 @@ struct surveyed_job {
 struct job_survey {
 	pid_t pid;
 	bool is_complete;
-	struct disk_level levels[JOB_DISK_COUNT][DISK_RESOURCE_COUNT]; /* at its end */
+	struct disk_sample sample; /* at its end */
 	uint32_t count;
 	struct surveyed_job jobs[];
 };
 
-/* `since_s` is as in struct tree_usage; a job that has started later counts from its start. Returns
- * NULL on failure. The caller reaps the child. */
-struct job_survey *job_survey_start(const struct children *c, uint64_t since_s);
+/* Returns NULL on failure. The caller reaps the child. */
+struct job_survey *job_survey_start(const struct children *c);
 void job_survey_close(struct job_survey *survey); /* accepts NULL */

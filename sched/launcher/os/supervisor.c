@@ -236,7 +236,7 @@ static struct launcher_reply measure_job(struct supervisor *s,
 					 const struct launcher_request *request)
 {
 	struct launcher_reply reply = {.type = LAUNCHER_READY};
-	struct tree_usage usage = {.since_s = request->since_s};
+	struct tree_usage usage = {0};
 
 	if (!job_starter_prepare(&s->starter, &reply))
 		return reply;
@@ -245,12 +245,10 @@ static struct launcher_reply measure_job(struct supervisor *s,
 	s->has_trimmed_caches |= request->force;
 	workdirs_measure(&s->starter.workdirs, request->attempt, request->uid, request->supervisor,
 			 &usage);
-	reply.used.bytes = usage.all.bytes;
-	reply.used.inodes = usage.all.inodes;
-	reply.created.bytes = usage.created.bytes;
-	reply.created.inodes = usage.created.inodes;
-	reply.changed.bytes = usage.changed.bytes;
-	reply.changed.inodes = usage.changed.inodes;
+	reply.used.bytes = usage.bytes;
+	reply.used.inodes = usage.inodes;
+	reply.used.shared_bytes = usage.shared_bytes;
+	reply.used.uncertain_bytes = usage.uncertain_bytes;
 	return reply;
 }
 

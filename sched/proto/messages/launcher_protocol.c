@@ -30,7 +30,7 @@ CODEC(launcher_request,
       FIELD_BOOL(force),
       FIELDS_IF_SET(FIELD_BOOL(warns_of_oom)),
       FIELDS_IF_SET(FIELD_BOOL(may_pack), FIELD_BOOL(yields_memory)),
-      FIELDS_IF_SET(FIELDS_ATTEMPT(attempt), FIELD_I32(supervisor), FIELD_U32(uid), FIELD_U64(since_s)));
+      FIELDS_IF_SET(FIELDS_ATTEMPT(attempt), FIELD_I32(supervisor), FIELD_U32(uid), FIELD_IGNORED(0)));
 
 CODEC(launcher_reply,
       FIELD_ENUM(type, LAUNCHER_EXITED + 1),
@@ -46,8 +46,9 @@ CODEC(launcher_reply,
       FIELDS_IF_SET(FIELD_BOOL(reports_oom)),
       FIELDS_IF_SET(FIELD_U32(uid)),
       FIELDS_IF_SET(FIELD_BOOL(setup_failed), FIELD_BOOL(awaits_packer), FIELD_STR(directory)),
-      FIELDS_IF_SET(FIELD_U64(used.bytes), FIELD_U64(used.inodes), FIELD_U64(created.bytes), FIELD_U64(created.inodes),
-		    FIELD_U64(changed.bytes), FIELD_U64(changed.inodes)));
+      FIELDS_IF_SET(FIELD_U64(used.bytes), FIELD_U64(used.inodes), FIELD_IGNORED(0), FIELD_IGNORED(0),
+		    FIELD_IGNORED(0), FIELD_IGNORED(0)),
+      FIELDS_IF_SET(FIELD_U64(used.shared_bytes), FIELD_U64(used.uncertain_bytes)));
 
 struct launcher_trust_text launcher_trust_text(const struct launcher_trust *trust)
 {

@@ -92,7 +92,6 @@ struct launcher_request {
 	struct attempt attempt;
 	int32_t supervisor;
 	uint32_t uid;
-	uint64_t since_s; /* as in struct tree_usage */
 };
 
 struct launcher_reply {
@@ -113,8 +112,8 @@ struct launcher_reply {
 	/* READY: launcher_dir. EXITED: where the job's private workdir stays, or "". */
 	char directory[UNPACKED_PATH_MAX];
 	struct {
-		uint64_t bytes, inodes;
-	} used, created, changed; /* READY after MEASURE; see struct tree_usage */
+		uint64_t bytes, inodes, shared_bytes, uncertain_bytes;
+	} used; /* READY after MEASURE; see struct tree_usage */
 };
 
 /* Decoded messages borrow from `body`. */

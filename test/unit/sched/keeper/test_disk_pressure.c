@@ -5,64 +5,137 @@
 
 #include <cmocka.h>
 
+#include "core/base/limits.h"
+#include "core/base/minmax.h"
 #include "sched/keeper/disk_pressure.h"
 
-#define MIB   (UINT64_C(1) << 20)
-#define TOTAL (100000 * MIB)
+#define MIB        (UINT64_C(1) << 20)
+#define TOTAL      (100000 * MIB)
+#define TICK_US    UINT64_C(10000)
+#define WORLD_JOBS 4u
 
-static void set_free(struct disk_pressure *p, uint64_t free_mib)
+/* A disk, its jobs, and a keeper that measures them whenever that is due. */
+struct world {
+	struct disk_pressure pressure;
+	struct disk_level level;
+	uint64_t now_us;
+	struct job_holding holdings[WORLD_JOBS];
+	struct measured_job jobs[WORLD_JOBS];
+	enum shortage_action actions[WORLD_JOBS];
+	uint32_t job_count, measurement_count;
+	struct disk_verdict verdict;
+};
+
+static void begin(struct world *w, uint64_t free_mib, uint32_t job_count)
 {
-	disk_pressure_update(p, (struct disk_level){TOTAL, free_mib * MIB}, 1000 * MIB);
+	*w = (struct world){.level = {.total = TOTAL, .free = free_mib * MIB},
+			    .now_us = SECOND_US,
+			    .job_count = job_count};
+	for (uint32_t i = 0; i < job_count; i++)
+		w->jobs[i].holding = &w->holdings[i];
+	disk_pressure_update(&w->pressure, w->level);
+	disk_pressure_restart(&w->pressure, w->level);
+	disk_pressure_note_start(&w->pressure, w->now_us);
 }
 
-/* A measurement during which the free space falls from `begins_at_mib` to `ends_at_mib`. */
-static void measure(struct disk_pressure *p, uint64_t begins_at_mib, uint64_t ends_at_mib,
-		    const struct measured_job *jobs, uint32_t count)
+static void begin_measurement(struct world *w)
 {
-	set_free(p, begins_at_mib);
-	disk_pressure_begin_measurement(p);
-	set_free(p, ends_at_mib);
-	disk_pressure_end_measurement(p, ends_at_mib * MIB, jobs, count);
+	disk_pressure_update(&w->pressure, w->level);
+	disk_pressure_begin_measurement(&w->pressure, w->now_us);
+	w->measurement_count++;
 }
 
-static struct measured_job job(struct job_holding *holding, uint64_t used_mib, uint64_t created_mib,
-			       uint64_t changed_mib)
+static void end_measurement(struct world *w)
 {
-	return (struct measured_job){.holding = holding,
-				     .used = used_mib * MIB,
-				     .created = created_mib * MIB,
-				     .changed = changed_mib * MIB};
+	disk_pressure_update(&w->pressure, w->level);
+	w->verdict = disk_pressure_end_measurement(&w->pressure, w->jobs, w->job_count, w->now_us);
+	if (w->verdict.action == SHORTAGE_WAIT)
+		return;
+	w->actions[w->verdict.filler] = w->verdict.action;
+	w->jobs[w->verdict.filler].is_leaving = true;
 }
 
-#define JOBS(...)                                                                                  \
-	(struct measured_job[]){__VA_ARGS__},                                                      \
-		sizeof((struct measured_job[]){__VA_ARGS__}) / sizeof(struct measured_job)
-
-static bool is_cause(const struct disk_pressure *p, const struct job_holding *holding)
+static void tick(struct world *w)
 {
-	return disk_pressure_is_from_jobs(p, job_holding_growth(holding));
+	w->now_us += TICK_US;
+	disk_pressure_update(&w->pressure, w->level);
+	if (w->now_us < disk_pressure_due_us(&w->pressure))
+		return;
+	begin_measurement(w);
+	end_measurement(w);
 }
 
-static void jobs_are_measured_only_under_pressure(void **state)
+static void pass_seconds(struct world *w, uint64_t seconds)
 {
-	struct disk_pressure p = {.resource = RESOURCE_BYTES};
-	uint32_t count = 0;
+	for (uint64_t i = 0; i < seconds * SECOND_US / TICK_US; i++)
+		tick(w);
+}
+
+/* Returns what has fitted. */
+static uint64_t take(struct world *w, uint64_t mib)
+{
+	const uint64_t bytes = min_u64(mib * MIB, w->level.free);
+
+	w->level.free -= bytes;
+	w->level.consumed += bytes;
+	return bytes;
+}
+
+static void grow(struct world *w, uint32_t job, uint64_t bytes)
+{
+	w->jobs[job].size.apparent += bytes;
+	w->jobs[job].size.exclusive += bytes;
+}
+
+static void job_writes(struct world *w, uint32_t job, uint64_t mib)
+{
+	grow(w, job, take(w, mib));
+}
+
+static void job_fills_disk(struct world *w, uint32_t job, uint64_t mib_per_tick)
+{
+	while (w->level.free > 0) {
+		job_writes(w, job, mib_per_tick);
+		tick(w);
+	}
+	pass_seconds(w, 3);
+}
+
+static void expect_actions(const struct world *w, enum shortage_action first,
+			   enum shortage_action second)
+{
+	assert_int_equal(w->actions[0], first);
+	assert_int_equal(w->actions[1], second);
+}
+
+static void a_short_job_is_not_measured_and_a_long_one_rarely(void **state)
+{
+	struct world w;
 
 	(void)state;
-	for (uint64_t free_mib = 1000; free_mib >= 8; free_mib--) {
-		set_free(&p, free_mib);
-		assert_false(disk_pressure_is_critical(&p));
-		if (!disk_pressure_wants_measurement(&p))
-			continue;
-		assert_true(free_mib < 256);
-		disk_pressure_begin_measurement(&p);
-		count++;
+	begin(&w, 50000, 1);
+	for (uint32_t i = 0; i < 20; i++) {
+		job_writes(&w, 0, 10);
+		tick(&w);
 	}
-	assert_in_range(count, 5, 15);
-	set_free(&p, 7);
-	assert_true(disk_pressure_is_critical(&p) && disk_pressure_wants_measurement(&p));
-	disk_pressure_begin_measurement(&p);
-	assert_false(disk_pressure_wants_measurement(&p));
+	assert_int_equal(w.measurement_count, 0);
+	pass_seconds(&w, 3600);
+	assert_in_range(w.measurement_count, 60, 70);
+}
+
+static void slow_measurements_take_a_hundredth_of_the_time(void **state)
+{
+	struct world w;
+
+	(void)state;
+	begin(&w, 50000, 1);
+	begin_measurement(&w);
+	w.now_us += 10 * SECOND_US;
+	end_measurement(&w);
+	assert_int_equal(disk_pressure_due_us(&w.pressure), w.now_us + 1000 * SECOND_US);
+	take(&w, 49900);
+	disk_pressure_update(&w.pressure, w.level);
+	assert_int_equal(disk_pressure_due_us(&w.pressure), 0);
 }
 
 static void a_file_system_without_a_limit_is_never_low(void **state)
@@ -70,261 +143,248 @@ static void a_file_system_without_a_limit_is_never_low(void **state)
 	struct disk_pressure p = {.resource = RESOURCE_INODES};
 
 	(void)state;
-	disk_pressure_update(&p, (struct disk_level){0}, 0);
-	assert_false(disk_pressure_wants_measurement(&p) || disk_pressure_is_critical(&p));
+	disk_pressure_update(&p, (struct disk_level){0});
+	assert_int_equal(p.stage, DISK_HAS_ROOM);
+	assert_int_equal(disk_pressure_due_us(&p), UINT64_MAX);
 }
 
-static void jobs_are_the_cause_if_they_have_taken_half_of_the_loss(void **state)
+static void the_job_that_fills_the_disk_fails_at_any_speed(void **state)
 {
-	struct disk_pressure p = {.resource = RESOURCE_BYTES};
+	struct world w;
 
 	(void)state;
-	measure(&p, 204, 204, NULL, 0);
-	set_free(&p, 4);
-	assert_false(disk_pressure_is_from_jobs(&p, 99 * MIB));
-	assert_true(disk_pressure_is_from_jobs(&p, 100 * MIB));
+	for (uint64_t rate = 1; rate <= 1000; rate++) {
+		begin(&w, 1100, 2);
+		job_writes(&w, 0, 100);
+		job_fills_disk(&w, 1, rate);
+		expect_actions(&w, SHORTAGE_WAIT, SHORTAGE_FAIL);
+		assert_false(w.verdict.is_from_elsewhere);
+	}
 }
 
-static void after_a_sudden_loss_all_of_it_counts(void **state)
+static void a_job_that_has_stopped_growing_is_safe_from_any_program(void **state)
 {
-	struct disk_pressure p = {.resource = RESOURCE_BYTES};
+	struct world w;
 
 	(void)state;
-	measure(&p, 0, 0, NULL, 0);
-	assert_false(disk_pressure_is_from_jobs(&p, 499 * MIB));
-	assert_true(disk_pressure_is_from_jobs(&p, 500 * MIB));
-	assert_true(disk_pressure_wants_measurement(&p));
-}
-
-/* The job takes all of the 1000 MiB, in a new file or in an old one. */
-static void the_cause_is_found_whenever_the_first_measurement_ends(void **state)
-{
-	(void)state;
-	for (uint64_t begins_at = 0; begins_at < 256; begins_at++) {
-		for (uint64_t ends_at = 0; ends_at <= begins_at; ends_at++) {
-			struct disk_pressure p = {.resource = RESOURCE_BYTES};
-			struct job_holding fresh = {0}, old = {0};
-			const uint64_t taken = 1000 - ends_at, last = ends_at < 7 ? ends_at : 7;
-
-			measure(&p, begins_at, ends_at, JOBS(job(&fresh, taken, taken, 0)));
-			measure(&p, last, last, JOBS(job(&fresh, 1000 - last, 0, 0)));
-			assert_true(is_cause(&p, &fresh));
-
-			p = (struct disk_pressure){.resource = RESOURCE_BYTES};
-			measure(&p, begins_at, ends_at,
-				JOBS(job(&old, 9000 + taken, 0, 9000 + taken)));
-			measure(&p, last, last, JOBS(job(&old, 10000 - last, 0, 0)));
-			assert_true(is_cause(&p, &old));
+	for (uint64_t left = 32; left < 1000; left += 7) {
+		for (uint64_t rate = 1; rate <= 1000; rate *= 3) {
+			begin(&w, 1000, 2);
+			job_writes(&w, 0, 1000 - left);
+			tick(&w);
+			while (take(&w, rate) > 0) {
+				grow(&w, 0, 4096);
+				tick(&w);
+			}
+			pass_seconds(&w, 3);
+			expect_actions(&w, SHORTAGE_WAIT, SHORTAGE_WAIT);
 		}
 	}
 }
 
-static void a_file_that_was_replaced_before_a_timely_measurement_is_no_growth(void **state)
+static void a_small_job_beside_a_large_one_is_queued_again(void **state)
 {
-	struct disk_pressure p = {.resource = RESOURCE_BYTES};
-	struct job_holding saver = {0};
+	struct world w;
 
 	(void)state;
-	measure(&p, 250, 240, JOBS(job(&saver, 900, 900, 0)));
-	measure(&p, 0, 0, JOBS(job(&saver, 900, 0, 0)));
-	assert_int_equal(job_holding_growth(&saver), 0);
+	begin(&w, 1000, 2);
+	job_writes(&w, 0, 940);
+	pass_seconds(&w, 1);
+	job_fills_disk(&w, 1, 1);
+	expect_actions(&w, SHORTAGE_WAIT, SHORTAGE_REQUEUE);
 }
 
-static void a_new_file_counts_before_a_larger_one_that_has_changed(void **state)
+static void one_loss_stops_one_job(void **state)
 {
-	struct disk_pressure p = {.resource = RESOURCE_BYTES};
-	struct job_holding hog = {0}, writer = {0};
+	struct world w;
 
 	(void)state;
-	measure(&p, 0, 0, JOBS(job(&writer, 9000, 0, 9000), job(&hog, 900, 900, 0)));
-	assert_true(is_cause(&p, &hog));
-	measure(&p, 0, 0, JOBS(job(&writer, 9000, 0, 0)));
-	assert_int_equal(job_holding_growth(&writer), 0);
+	begin(&w, 1000, 2);
+	while (w.level.free > 0) {
+		job_writes(&w, 0, 2);
+		job_writes(&w, 1, 3);
+		tick(&w);
+	}
+	pass_seconds(&w, 3);
+	expect_actions(&w, SHORTAGE_WAIT, SHORTAGE_REQUEUE);
 }
 
-/* The hog is measured early in a slow first measurement. */
-static void measured_growth_counts_before_a_larger_file_that_has_changed(void **state)
+static void a_lone_job_may_take_more_than_one_with_neighbours(void **state)
 {
-	struct disk_pressure p = {.resource = RESOURCE_BYTES};
-	struct job_holding hog = {0}, writer = {0};
+	struct world w;
 
 	(void)state;
-	measure(&p, 250, 0, JOBS(job(&hog, 2000, 0, 2000), job(&writer, 9000, 0, 9000)));
-	assert_int_equal(job_holding_growth(&writer), 0);
-	measure(&p, 0, 0, JOBS(job(&hog, 2250, 0, 0), job(&writer, 9000, 0, 0)));
-	assert_true(is_cause(&p, &hog));
-	assert_int_equal(job_holding_growth(&writer), 0);
+	begin(&w, 1000, 1);
+	job_writes(&w, 0, 997);
+	pass_seconds(&w, 3);
+	assert_int_equal(w.actions[0], SHORTAGE_WAIT);
+	assert_int_equal(w.verdict.filler, 0);
+	job_fills_disk(&w, 0, 1);
+	assert_int_equal(w.actions[0], SHORTAGE_FAIL);
 }
 
-static void changed_files_count_only_if_one_suspect_remains(void **state)
+/* As on a file system that shares or compresses blocks, and does not tell. */
+static void growth_that_exceeds_the_loss_proves_nothing(void **state)
 {
-	(void)state;
-	for (uint64_t ends_at = 0; ends_at <= 19; ends_at += 19) {
-		struct disk_pressure p = {.resource = RESOURCE_BYTES};
-		struct job_holding hog = {0}, writer = {0};
+	struct world w;
 
-		measure(&p, ends_at, ends_at,
-			JOBS(job(&writer, 9000, 0, 9000), job(&hog, 2000, 0, 2000)));
-		measure(&p, 0, 0, JOBS(job(&writer, 9000, 0, 0), job(&hog, 2000 + ends_at, 0, 0)));
-		assert_int_equal(is_cause(&p, &hog), ends_at > 0);
-		assert_false(is_cause(&p, &writer));
+	(void)state;
+	begin(&w, 300, 2);
+	grow(&w, 0, 900 * MIB);
+	take(&w, 300);
+	pass_seconds(&w, 3);
+	expect_actions(&w, SHORTAGE_WAIT, SHORTAGE_WAIT);
+
+	begin(&w, 300, 2);
+	grow(&w, 0, 900 * MIB);
+	job_fills_disk(&w, 1, 300);
+	assert_int_equal(w.actions[0], SHORTAGE_WAIT);
+	assert_int_not_equal(w.actions[1], SHORTAGE_WAIT);
+}
+
+static void an_input_whose_cached_copy_is_evicted_has_not_grown(void **state)
+{
+	struct world w;
+
+	(void)state;
+	begin(&w, 300, 2);
+	w.jobs[0].size = (struct job_size){.apparent = 300 * MIB, .shared = 300 * MIB};
+	pass_seconds(&w, 1);
+	w.jobs[0].size = (struct job_size){.apparent = 300 * MIB, .exclusive = 300 * MIB};
+	take(&w, 300);
+	pass_seconds(&w, 3);
+	expect_actions(&w, SHORTAGE_WAIT, SHORTAGE_WAIT);
+	assert_true(w.verdict.is_from_elsewhere);
+}
+
+static void evicting_caches_does_not_hide_the_job_that_takes_their_room(void **state)
+{
+	struct world w;
+
+	(void)state;
+	begin(&w, 1000, 2);
+	job_writes(&w, 1, 980);
+	for (uint32_t i = 0; i < 500; i++) {
+		w.level.free += 5 * MIB;
+		tick(&w);
+		job_writes(&w, 1, 5);
+		tick(&w);
+	}
+	job_fills_disk(&w, 1, 1);
+	expect_actions(&w, SHORTAGE_WAIT, SHORTAGE_FAIL);
+}
+
+static void the_files_of_earlier_steps_are_no_growth(void **state)
+{
+	struct world w;
+
+	(void)state;
+	begin(&w, 300, 2);
+	w.jobs[0].shared_directory = (struct id){{1}};
+	grow(&w, 0, 300 * MIB);
+	take(&w, 300);
+	pass_seconds(&w, 3);
+	expect_actions(&w, SHORTAGE_WAIT, SHORTAGE_WAIT);
+}
+
+static void a_directory_that_steps_share_counts_once(void **state)
+{
+	struct world w;
+
+	(void)state;
+	begin(&w, 300, 2);
+	w.jobs[0].shared_directory = w.jobs[1].shared_directory = (struct id){{1}};
+	pass_seconds(&w, 1);
+	grow(&w, 1, 300 * MIB);
+	job_fills_disk(&w, 0, 300);
+	assert_int_equal(w.actions[0] + w.actions[1], SHORTAGE_FAIL);
+}
+
+static void a_job_is_found_on_a_disk_that_something_else_has_left_low(void **state)
+{
+	struct world w;
+
+	(void)state;
+	begin(&w, 9000, 2);
+	take(&w, 8900);
+	pass_seconds(&w, 3);
+	job_fills_disk(&w, 1, 1);
+	expect_actions(&w, SHORTAGE_WAIT, SHORTAGE_FAIL);
+}
+
+/* The job is measured first, and the disk fills while the measurement goes on. */
+static void the_cause_is_found_whenever_a_measurement_ends(void **state)
+{
+	struct world w;
+
+	(void)state;
+	for (uint64_t begins_at = 0; begins_at < 400; begins_at += 5) {
+		for (uint64_t ends_at = 0; ends_at <= begins_at; ends_at += 5) {
+			begin(&w, 1000, 2);
+			job_writes(&w, 1, 1000 - begins_at);
+			begin_measurement(&w);
+			const uint64_t unseen = take(&w, begins_at - ends_at);
+
+			end_measurement(&w);
+			assert_false(w.verdict.is_from_elsewhere);
+			grow(&w, 1, unseen);
+			job_fills_disk(&w, 1, 1000);
+			expect_actions(&w, SHORTAGE_WAIT, SHORTAGE_FAIL);
+		}
 	}
 }
 
-static void nobody_pays_for_a_suspect_that_has_ended(void **state)
+static void nobody_pays_for_a_job_that_has_ended(void **state)
 {
-	struct disk_pressure p = {.resource = RESOURCE_BYTES};
-	struct job_holding writer = {0};
+	struct world w;
 
 	(void)state;
-	measure(&p, 0, 0, JOBS(job(&writer, 2000, 0, 2000), job(NULL, 9000, 0, 9000)));
-	measure(&p, 0, 0, JOBS(job(&writer, 2000, 0, 0)));
-	assert_int_equal(job_holding_growth(&writer), 0);
-
-	struct job_holding hog = {0};
-
-	p = (struct disk_pressure){.resource = RESOURCE_BYTES};
-	writer = (struct job_holding){0};
-	measure(&p, 250, 0, JOBS(job(&writer, 2000, 0, 2000), job(&hog, 9000, 0, 9000)));
-	measure(&p, 0, 0, JOBS(job(&writer, 2000, 0, 0)));
-	assert_int_equal(job_holding_growth(&writer), 0);
+	begin(&w, 1000, 2);
+	job_writes(&w, 0, 50);
+	job_writes(&w, 1, 950);
+	w.jobs[1].holding = NULL;
+	tick(&w);
+	w.job_count = 1;
+	pass_seconds(&w, 3);
+	assert_int_equal(w.actions[0], SHORTAGE_WAIT);
+	assert_false(w.verdict.is_from_elsewhere);
 }
 
-/* The writer is measured as the first measurement begins. */
-static void a_loss_during_the_first_measurement_counts_against_small_growth(void **state)
+static void a_last_write_does_not_explain_what_a_program_has_taken(void **state)
 {
-	struct disk_pressure p = {.resource = RESOURCE_BYTES};
-	struct job_holding writer = {0};
+	struct world w;
 
 	(void)state;
-	measure(&p, 250, 30, JOBS(job(&writer, 1, 0, 1)));
-	measure(&p, 7, 7, JOBS(job(&writer, 21, 0, 0)));
-	assert_false(is_cause(&p, &writer));
-}
-
-static void created_and_measured_growth_together_count_before_changed_files(void **state)
-{
-	struct disk_pressure p = {.resource = RESOURCE_BYTES};
-	struct job_holding hog = {0}, writer = {0};
-
-	(void)state;
-	measure(&p, 250, 7, JOBS(job(&hog, 450, 450, 0), job(&writer, 9000, 0, 9000)));
-	measure(&p, 7, 7, JOBS(job(&hog, 560, 0, 0), job(&writer, 9000, 0, 0)));
-	assert_true(is_cause(&p, &hog));
-	assert_int_equal(job_holding_growth(&writer), 0);
-}
-
-static void estimates_are_dropped_once_the_disk_is_steady(void **state)
-{
-	struct disk_pressure p = {.resource = RESOURCE_BYTES};
-	struct job_holding writer = {0};
-
-	(void)state;
-	measure(&p, 250, 100, JOBS(job(&writer, 9000, 0, 9000)));
-	assert_true(disk_pressure_wants_measurement(&p));
-	measure(&p, 100, 100, JOBS(job(&writer, 9000, 0, 0)));
-	assert_false(disk_pressure_wants_measurement(&p) || disk_pressure_is_from_elsewhere(&p, 0));
-	measure(&p, 0, 0, JOBS(job(&writer, 9030, 0, 0)));
-	assert_false(is_cause(&p, &writer));
-}
-
-static void on_a_nearly_full_disk_estimates_count_only_for_a_job_that_goes_on(void **state)
-{
-	(void)state;
-	for (uint64_t growth = 0; growth <= 6; growth += 6) {
-		struct disk_pressure p = {.resource = RESOURCE_BYTES};
-		struct job_holding writer = {0};
-
-		measure(&p, 13, 13, JOBS(job(&writer, 9000, 0, 9000)));
-		measure(&p, 13, 13, JOBS(job(&writer, 9000, 0, 0)));
-		assert_false(disk_pressure_wants_measurement(&p));
-		measure(&p, 7, 7, JOBS(job(&writer, 9000 + growth, 0, 0)));
-		assert_int_equal(is_cause(&p, &writer), growth > 0);
+	begin(&w, 1000, 2);
+	while (w.level.free > 40 * MIB) {
+		take(&w, 1);
+		tick(&w);
 	}
-}
-
-/* The measurement that stops the first job has passed the second before that had grown. */
-static void what_was_written_before_a_kill_stops_no_second_job(void **state)
-{
-	struct disk_pressure p = {.resource = RESOURCE_BYTES};
-	struct job_holding second = {0};
-
-	(void)state;
-	measure(&p, 250, 250, JOBS(job(&second, 0, 0, 0)));
-	measure(&p, 100, 0, JOBS(job(&second, 60, 0, 0)));
-	disk_pressure_forget_loss(&p);
-	job_holding_forget_growth(&second);
-	assert_true(disk_pressure_wants_measurement(&p));
-	measure(&p, 0, 0, JOBS(job(&second, 100, 0, 0)));
-	assert_false(is_cause(&p, &second));
-}
-
-static void a_new_job_is_found_if_the_disk_was_never_seen_with_room(void **state)
-{
-	struct disk_pressure p = {.resource = RESOURCE_BYTES};
-	struct job_holding hog = {0};
-	struct measured_job new_job = job(&hog, 1000, 1000, 0);
-
-	(void)state;
-	new_job.is_new = true;
-	disk_pressure_update(&p, (struct disk_level){TOTAL, 0}, 0);
-	disk_pressure_begin_measurement(&p);
-	disk_pressure_end_measurement(&p, 0, &new_job, 1);
-	assert_true(is_cause(&p, &hog));
-}
-
-static void another_cause_is_clear_only_after_a_second_measurement(void **state)
-{
-	struct disk_pressure p = {.resource = RESOURCE_BYTES};
-
-	(void)state;
-	measure(&p, 250, 250, NULL, 0);
-	set_free(&p, 150);
-	assert_false(disk_pressure_is_from_elsewhere(&p, 0));
-	disk_pressure_begin_measurement(&p);
-	set_free(&p, 20);
-	assert_true(disk_pressure_is_from_elsewhere(&p, 49 * MIB));
-	assert_false(disk_pressure_is_from_elsewhere(&p, 50 * MIB));
-}
-
-static void only_what_a_job_adds_counts(void **state)
-{
-	struct disk_pressure p = {.resource = RESOURCE_BYTES};
-	struct job_holding old = {0}, fresh = {0};
-	struct measured_job new_job = job(&fresh, 70, 70, 0);
-
-	(void)state;
-	measure(&p, 200, 200, JOBS(job(&old, 900, 900, 0)));
-	measure(&p, 195, 195, JOBS(job(&old, 905, 0, 0)));
-	assert_int_equal(job_holding_growth(&old), 5 * MIB);
-	measure(&p, 195, 195, JOBS(job(&old, 100, 0, 0)));
-	new_job.is_new = true;
-	measure(&p, 95, 95, JOBS(job(&old, 130, 0, 0), new_job));
-	assert_int_equal(job_holding_growth(&old), 30 * MIB);
-	assert_int_equal(job_holding_growth(&fresh), 70 * MIB);
+	job_fills_disk(&w, 0, 40);
+	expect_actions(&w, SHORTAGE_WAIT, SHORTAGE_WAIT);
+	assert_true(w.verdict.is_from_elsewhere);
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(jobs_are_measured_only_under_pressure),
+		cmocka_unit_test(a_short_job_is_not_measured_and_a_long_one_rarely),
+		cmocka_unit_test(slow_measurements_take_a_hundredth_of_the_time),
 		cmocka_unit_test(a_file_system_without_a_limit_is_never_low),
-		cmocka_unit_test(jobs_are_the_cause_if_they_have_taken_half_of_the_loss),
-		cmocka_unit_test(after_a_sudden_loss_all_of_it_counts),
-		cmocka_unit_test(the_cause_is_found_whenever_the_first_measurement_ends),
-		cmocka_unit_test(a_file_that_was_replaced_before_a_timely_measurement_is_no_growth),
-		cmocka_unit_test(a_new_file_counts_before_a_larger_one_that_has_changed),
-		cmocka_unit_test(measured_growth_counts_before_a_larger_file_that_has_changed),
-		cmocka_unit_test(changed_files_count_only_if_one_suspect_remains),
-		cmocka_unit_test(nobody_pays_for_a_suspect_that_has_ended),
-		cmocka_unit_test(a_loss_during_the_first_measurement_counts_against_small_growth),
-		cmocka_unit_test(created_and_measured_growth_together_count_before_changed_files),
-		cmocka_unit_test(estimates_are_dropped_once_the_disk_is_steady),
-		cmocka_unit_test(on_a_nearly_full_disk_estimates_count_only_for_a_job_that_goes_on),
-		cmocka_unit_test(what_was_written_before_a_kill_stops_no_second_job),
-		cmocka_unit_test(a_new_job_is_found_if_the_disk_was_never_seen_with_room),
-		cmocka_unit_test(another_cause_is_clear_only_after_a_second_measurement),
-		cmocka_unit_test(only_what_a_job_adds_counts),
+		cmocka_unit_test(the_job_that_fills_the_disk_fails_at_any_speed),
+		cmocka_unit_test(a_job_that_has_stopped_growing_is_safe_from_any_program),
+		cmocka_unit_test(a_small_job_beside_a_large_one_is_queued_again),
+		cmocka_unit_test(one_loss_stops_one_job),
+		cmocka_unit_test(a_lone_job_may_take_more_than_one_with_neighbours),
+		cmocka_unit_test(growth_that_exceeds_the_loss_proves_nothing),
+		cmocka_unit_test(an_input_whose_cached_copy_is_evicted_has_not_grown),
+		cmocka_unit_test(evicting_caches_does_not_hide_the_job_that_takes_their_room),
+		cmocka_unit_test(the_files_of_earlier_steps_are_no_growth),
+		cmocka_unit_test(a_directory_that_steps_share_counts_once),
+		cmocka_unit_test(a_job_is_found_on_a_disk_that_something_else_has_left_low),
+		cmocka_unit_test(the_cause_is_found_whenever_a_measurement_ends),
+		cmocka_unit_test(nobody_pays_for_a_job_that_has_ended),
+		cmocka_unit_test(a_last_write_does_not_explain_what_a_program_has_taken),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
