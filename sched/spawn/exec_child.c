@@ -15,6 +15,7 @@
 #include <signal.h>
 #include <string.h>
 #include <sys/prctl.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <time.h>
@@ -222,11 +223,14 @@ static void child_set_up_helper_fds(const struct launch_plan *plan)
 		child_reopen_program(IMAGE_HELPER_FD, 0);
 }
 
-/* As under nohup, a read fails with EBADF. An end of file would pass for empty input. */
+/* An end of file would pass for empty input, so reading must fail. It does on a socket that is not
+ * connected, and so does opening /dev/stdin. nohup's write-only /dev/null would be opened again for
+ * reading, and Rust's library takes its EBADF for an end of file. */
 static void child_withhold_input(const struct launch_plan *plan)
 {
 	close(STDIN_FILENO);
-	child_check(plan, "open /dev/null", open("/dev/null", O_WRONLY));
+	child_check(plan, "socket", socket(AF_UNIX, SOCK_STREAM, 0));
+	(void)shutdown(STDIN_FILENO, SHUT_RD); /* so that poll() tells a program to read */
 }
 
 static void child_set_up_fds(const struct launch_plan *plan)
