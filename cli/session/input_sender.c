@@ -188,6 +188,7 @@ static _Noreturn void run_sender(const struct client *parent, const struct confi
 	signal(SIGINT, SIG_IGN);
 	signal(SIGTERM, SIG_IGN);
 	signal(SIGHUP, SIG_IGN);
+	signal(SIGXFSZ, SIG_IGN); /* `ulimit -f` only ends the copy of the input */
 	if (dup2(STDERR_FILENO, STDOUT_FILENO) < 0) /* its reader must see the parent close it */
 		_exit(EXIT_ERROR);
 	if (!input_source_open(&source))
