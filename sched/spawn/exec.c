@@ -239,7 +239,10 @@ static bool starts_supervisor(const struct spawn_request *spawn)
 {
 	if (spawn->files.len > 0)
 		return true;
-	return id_is_none(spawn->session) && (spawn->is_wrapped || spawn->reads_deadline);
+	/* A session's helper comes first, unless the session carries standard input. */
+	if (!id_is_none(spawn->session))
+		return strcmp(spawn->argv[0], IMAGE_HELPER_PATH) == 0;
+	return spawn->is_wrapped || spawn->reads_deadline;
 }
 
 static bool create_supervisor_status(struct launch_plan *plan)
