@@ -5,6 +5,7 @@
 #include "core/base/must.h"
 #include "net/session/channels.h"
 #include "sched/proto/exec/session_argv.h"
+#include "test/fuzz/round_trip.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -44,7 +45,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	const struct bytes in = bytes_of(data, size);
 	struct session_open_request open_request;
-	struct session_request request;
 	struct session_segment segment;
 	struct buffer out;
 
@@ -53,8 +53,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		must(session_joins_attempt(&open_request.spec));
 		must(session_open_request_encode(&open_request, &out) == OK);
 	}
-	if (session_request_decode(in, &request) == OK)
-		must(session_request_encode(&request, &out) == OK);
+	ROUND_TRIP(session_request, in);
 	if (session_segment_decode(in, &segment) == OK)
 		must(session_segment_encode(&segment, &out) == OK);
 	buffer_fini(&out);

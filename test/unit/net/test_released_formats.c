@@ -13,6 +13,8 @@
 #include "core/proto/user_event.h"
 #include "net/node/contact_list.h"
 #include "net/transport/hello.h"
+#include "sched/api/jobs.h"
+#include "sched/api/services.h"
 #include "sched/auth/invite_record.h"
 #include "sched/auth/records.h"
 #include "sched/calendar/calendar.h"
@@ -24,8 +26,10 @@
 #include "sched/job/records/step_results.h"
 #include "sched/job/records/worker_record.h"
 #include "sched/job/spec/idempotency.h"
+#include "sched/job/spec/submit_request.h"
 #include "sched/proto/messages/keeper_protocol.h"
 #include "sched/proto/messages/output_protocol.h"
+#include "sched/proto/messages/session_protocol.h"
 #include "sched/proto/results/held_results.h"
 #include "sched/store/external/layout.h"
 #include "sched/store/external/peers.h"
@@ -196,6 +200,43 @@ static void output_protocol(void **state)
 	       .wait_ms = 5, .results = true);
 	assert_int_equal(output_chunk_encode(&chunk, &out), OK);
 	expect_output("98c30102c4016fc40165c4000304");
+}
+
+static void session_protocol(void **state)
+{
+	(void)state;
+	EXPECT(session_request,
+	       "96c410aa000000000000000000000000000000c42001000000000000000000000000000000000000"
+	       "0000000000000000000000000002cd03e8c3940000c400c400",
+	       .job = a, .key = {1}, .generation = 2, .timeout_ms = 1000, .close = true);
+	EXPECT(session_request,
+	       "97c410aa000000000000000000000000000000c42001000000000000000000000000000000000000"
+	       "0000000000000000000000000002cd03e8c3940000c400c400c410bb000000000000000000000000"
+	       "000000",
+	       .job = a, .key = {1}, .generation = 2, .timeout_ms = 1000, .close = true,
+	       .helper = b);
+}
+
+static void standard_input(void **state)
+{
+	const struct job_stdin input = {.session = "i", .is_withheld = true};
+
+	(void)state;
+	EXPECT(service_submit_request, "96a16ba1739002a169c3", .key = "k", .name = "s",
+	       .settings = BYTES("\x90"), .not_before_us = 2, .input = input);
+	EXPECT(submit_request, "9ca16b9090a0a0a00000000000960191a17827a1693cc3", .key = "k",
+	       .spec = {.command = BYTES("\x91\xa1x"), .input = input});
+	EXPECT(assignment,
+	       "dc0015c410ff0000000000000000000000000000006566c410ee0000000000000000000000000000"
+	       "00676800000000c40190c40190a0a00000c29601c40391a1780f9305c410aa000000000000000000"
+	       "000000000000001ec3c2a090",
+	       .fence = fence, .attempt = attempt, .command = BYTES("\x91\xa1x"),
+	       .env = BYTES("\x90"),
+	       .options = {.session = {.kind = SESSION_INPUT, .id = a}, .withholds_input = true});
+	EXPECT(job_status,
+	       "dc001dc410aa00000000000000000000000000000004c41000000000000000000000000000000000"
+	       "00000000a00000c400c400c200c2019090a090c2c2c2c2c2c200c2c3",
+	       .job = a, .state = JOB_EXECUTING, .step_count = 1, .input_is_withheld = true);
 }
 
 static void job_records(void **state)
@@ -439,6 +480,8 @@ int main(void)
 		cmocka_unit_test(worker_protocol),
 		cmocka_unit_test(keeper_protocol),
 		cmocka_unit_test(output_protocol),
+		cmocka_unit_test(session_protocol),
+		cmocka_unit_test(standard_input),
 		cmocka_unit_test(job_records),
 		cmocka_unit_test(cluster_records),
 		cmocka_unit_test(spool_files),
