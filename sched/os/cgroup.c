@@ -178,6 +178,15 @@ uint64_t cgroup_memory_unreclaimable(const char *path)
 	       swap - also_resident;
 }
 
+uint64_t cgroup_count_oom_kills(const char *path)
+{
+	char text[512] = "";
+
+	if (path[0] != '\0' && !cgroup_read(path, "memory.events", text, sizeof(text)))
+		cgroup_read(path, "memory.oom_control", text, sizeof(text));
+	return cgroup_find_value(text, "oom_kill", OOM_KILLS_UNKNOWN);
+}
+
 /* Without cgroup.kill: kill members until none is left. The next pass catches concurrent forks. */
 static void kill_members(const char *cgroup)
 {

@@ -38,6 +38,9 @@ uint64_t cgroup_cpu_us(const char *path);
 uint64_t cgroup_memory_unreclaimable(const char *path);
 /* The part of that in tmpfs and shared segments, which outlasts its processes. */
 uint64_t cgroup_memory_shared(const char *path);
+/* How many of its processes the OOM killer has killed, in v1 or v2. */
+#define OOM_KILLS_UNKNOWN UINT64_MAX
+uint64_t cgroup_count_oom_kills(const char *path);
 
 /* Read an interface file, truncated to `size`. False, with "" in `out`, if it cannot be opened. */
 bool cgroup_read(const char *cgroup, const char *file, char *out, size_t size);

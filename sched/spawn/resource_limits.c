@@ -24,10 +24,12 @@ static const struct {
 	const char *name;
 	uint32_t capability;
 	const char *call; /* for error messages */
+	const char *v1_file;
 } controller_info[CONTROLLER_COUNT] = {
-	[CONTROLLER_MEMORY] = {"memory", EXEC_CAP_MEMORY, "write memory limit"},
-	[CONTROLLER_CPU] = {"cpu", EXEC_CAP_CPU, "write cpu limit"},
-	[CONTROLLER_PROCESSES] = {"pids", EXEC_CAP_PROCESSES, "write pids limit"},
+	[CONTROLLER_MEMORY] = {"memory", EXEC_CAP_MEMORY, "write memory limit",
+			       "memory.limit_in_bytes"},
+	[CONTROLLER_CPU] = {"cpu", EXEC_CAP_CPU, "write cpu limit", "cpu.cfs_quota_us"},
+	[CONTROLLER_PROCESSES] = {"pids", EXEC_CAP_PROCESSES, "write pids limit", "pids.max"},
 };
 
 /* --- Controller discovery --- */
@@ -109,7 +111,7 @@ void controllers_init(struct cgroup_controllers *c, const char *slots_dir, const
 		return;
 	c->v2_capabilities = controllers_enable(slots_dir);
 	for (uint32_t i = 0; i < CONTROLLER_COUNT; i++) {
-		char path[KEEPER_TEXT_MAX];
+		char path[KEEPER_TEXT_MAX], limit[32];
 
 		if ((c->v2_capabilities & controller_info[i].capability) ||
 		    !find_v1_cgroup(mounts, proc_cgroup, controller_info[i].name, path,
@@ -117,6 +119,9 @@ void controllers_init(struct cgroup_controllers *c, const char *slots_dir, const
 		    strlen(path) + strlen(name) + 32 > sizeof(c->v1_paths[i]))
 			continue;
 		strcat(path, name);
+		/* A job can be in only one cgroup of a hierarchy. */
+		if (cgroup_read(slots_dir, controller_info[i].v1_file, limit, sizeof(limit)))
+			snprintf(path, sizeof(path), "%s", slots_dir);
 		if (cgroup_create(path) == 0 || (errno == EEXIST && access(path, W_OK) == 0))
 			memcpy(c->v1_paths[i], path, sizeof(path));
 	}
@@ -295,13 +300,13 @@ void resource_limits_kill_singly(const struct cgroup_controllers *c, const char 
 
 bool resource_limits_oom_killed(const struct cgroup_controllers *c, const char *cgroup)
 {
-	const bool is_v2 = c->v2_capabilities & EXEC_CAP_MEMORY;
-	char path[KEEPER_TEXT_MAX], text[512];
+	char path[KEEPER_TEXT_MAX];
 
 	if (!resource_limits_find_cgroup(c, CONTROLLER_MEMORY, cgroup, path))
 		return false;
-	cgroup_read(path, is_v2 ? "memory.events" : "memory.oom_control", text, sizeof(text));
-	return cgroup_find_value(text, "oom_kill", 0) > 0;
+	const uint64_t count = cgroup_count_oom_kills(path);
+
+	return count != OOM_KILLS_UNKNOWN && count > 0;
 }
 
 bool resource_limits_reached_memory(const struct cgroup_controllers *c, const char *cgroup)

@@ -2,7 +2,8 @@
  *
  * On cgroup v2 the limits are set on the slot's cgroup. On v1 each controller has its own
  * hierarchy, so the job gets an extra cgroup in each: OWN/NAME/slot-N, where OWN is the keeper's
- * cgroup there and NAME is the last component of the slots' parent directory.
+ * cgroup there and NAME is the last component of the slots' parent directory. If that is in
+ * the controller's hierarchy, the slot's own cgroup serves.
  *
  * Cgroups are recreated before and after a job with limits. Jobs without limits reuse the slot's
  * cgroup and pay nothing. */

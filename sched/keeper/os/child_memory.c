@@ -36,9 +36,10 @@ void child_start_sampling(struct children *c, struct child *child)
 				       .limit =
 					       kernel_enforces_memory(c) ? 0 : child->memory_limit};
 
-	if (child->memory_limit != 0 || (c->controllers.v2_capabilities & EXEC_CAP_MEMORY))
+	if (child->memory_limit != 0 || c->memory.slots_have_controller)
 		(void)resource_limits_find_cgroup(&c->controllers, CONTROLLER_MEMORY,
 						  child->tree.cgroup, source.cgroup);
+	source.is_cgroup_v2 = c->controllers.v2_capabilities & EXEC_CAP_MEMORY;
 	snprintf(source.workdir, sizeof(source.workdir), "%s", child->private_workdir);
 	child->probe = usage_sampler_add(c->sampler, &child->tree, &source);
 }

@@ -22,9 +22,10 @@
 #define INTERVAL_MIN_US UINT64_C(10000)
 #define INTERVAL_MAX_US SECOND_US
 #define MEASURE_WAIT_US UINT64_C(100000)
-#define STEP_DIVISOR    4u   /* of the free memory; a step is at least the margin */
-#define RETRY_DIVISOR   8u   /* of the margin; after such a loss, the keeper decides again */
-#define OOM_SCORE_MAX   1000 /* in oom_score_adj, it stands for all memory */
+#define STEP_DIVISOR    4u /* of the free memory; a step is at least the margin */
+#define RETRY_DIVISOR   8u /* of the margin; after such a loss, the keeper decides again */
+#define NEARLY_DIVISOR  4u
+#define OOM_SCORE_MAX   1000             /* in oom_score_adj, it stands for all memory */
 #define SHORT_JOB_US    UINT64_C(20000)  /* it can leave little, and should not pay for a check */
 #define RESCAN_US       (10 * SECOND_US) /* a cgroup's limit can change */
 
@@ -65,7 +66,7 @@ static uint64_t count_inherited_kills(const struct children *c, const struct chi
 {
 	struct outer_cgroups cgroups;
 
-	if (c->controllers.v2_capabilities & EXEC_CAP_MEMORY)
+	if (c->memory.slots_have_controller)
 		return OOM_KILLS_UNKNOWN;
 	read_cgroups(&c->memory, child->tree.supervisor, &cgroups);
 	return memory_count_own_oom_kills(&cgroups);
@@ -171,44 +172,48 @@ static void evidence_fini(struct evidence *e)
 	free(e->children);
 }
 
-/* As the kernel computes it. Its own oom_score is too coarse for a pod on a large machine. */
-static int64_t oom_badness(const struct procfs_process *process, uint64_t limit)
+/* As the kernel will compute it. Its own oom_score is too coarse for a pod on a large machine, and
+ * includes the file pages that it reclaims first. */
+static uint64_t oom_badness(int32_t pid, uint64_t limit)
 {
-	char adjustment[16];
+	char text[16];
 
-	procfs_read_text(process->pid, "oom_score_adj", adjustment, sizeof(adjustment));
-	return (int64_t)process->resident +
-	       strtoll(adjustment, NULL, 10) * (int64_t)(limit / OOM_SCORE_MAX);
+	procfs_read_text(pid, "oom_score_adj", text, sizeof(text));
+	const int64_t badness = (int64_t)process_memory_mapped(pid) +
+				strtoll(text, NULL, 10) * (int64_t)(limit / OOM_SCORE_MAX);
+
+	return badness > 0 ? (uint64_t)badness : 0;
 }
 
-/* The kernel would kill the largest process. Beside a job whose memory is in files, that may be the
- * keeper or the agent that has started it. */
+/* The kernel would kill the largest process, or one that is nearly as large by now. Beside a job whose
+ * memory is in files, that may be the keeper or the agent that has started it. */
 static void find_exposed(struct evidence *e, struct children *c, uint64_t limit)
 {
 	const uint32_t tree_count = children_list_trees(c);
+	const uint64_t of_worker =
+		max_u64(oom_badness(getpid(), limit), oom_badness(getppid(), limit));
 	struct procfs_snapshot processes;
-	const struct child *exposed = NULL;
-	int64_t worst = INT64_MIN;
+	uint64_t worst = of_worker;
 
+	for (uint32_t i = 0; i < e->count; i++)
+		e->children[i]->oom_badness = 0;
 	process_trees_sample(c->trees, tree_count, &processes);
-	procfs_snapshot_add(&processes, getpid());
-	procfs_snapshot_add(&processes, getppid());
 	for (uint32_t i = 0; i < processes.count; i++) {
-		const struct procfs_process *process = &processes.items[i];
+		struct child *child = processes.items[i].mark;
 
-		if (process->mark == NULL && process->pid != getpid() && process->pid != getppid())
+		if (child == NULL)
 			continue;
-		const int64_t badness = oom_badness(process, limit);
+		const uint64_t badness = oom_badness(processes.items[i].pid, limit);
 
-		if (badness > worst) {
-			worst = badness;
-			exposed = process->mark;
-		}
+		child->oom_badness = max_u64(child->oom_badness, badness);
+		worst = max_u64(worst, badness);
 	}
 	procfs_snapshot_fini(&processes);
+	const uint64_t nearly_worst = worst - worst / NEARLY_DIVISOR;
+
 	for (uint32_t i = 0; i < e->count; i++)
-		e->jobs[i].is_exposed = e->children[i] == exposed;
-	e->shortage.harms_worker |= exposed == NULL;
+		e->jobs[i].is_exposed = e->children[i]->oom_badness >= nearly_worst;
+	e->shortage.harms_worker |= of_worker >= nearly_worst;
 }
 
 /* --- Marks and decisions --- */
@@ -349,7 +354,7 @@ static bool shows_sigkill(int status)
 static bool was_killed_by_kernel(struct children *c, const struct child *child, int status,
 				 uint64_t now_us)
 {
-	const bool has_cgroup = c->controllers.v2_capabilities & EXEC_CAP_MEMORY;
+	const bool has_cgroup = c->memory.slots_have_controller;
 
 	if (status == 0 || child->was_killed)
 		return false;
@@ -385,8 +390,7 @@ void child_find_memory_cause(struct children *c, struct child *child, int status
 
 void child_retire_used_cgroup(const struct children *c, const struct child *child, uint64_t now_us)
 {
-	if ((c->controllers.v2_capabilities & EXEC_CAP_MEMORY) &&
-	    now_us >= child->started_us + SHORT_JOB_US &&
+	if (c->memory.slots_have_controller && now_us >= child->started_us + SHORT_JOB_US &&
 	    cgroup_memory_shared(child->tree.cgroup) > 0)
 		cgroup_mark_stale(child->tree.cgroup);
 }

@@ -64,6 +64,10 @@ struct self_test children_self_test(struct children *c, char *cgroup, const char
 	const struct self_test test = self_test_run(c->launcher, &c->controllers, cgroup, data_dir);
 
 	snprintf(c->memory.slots_dir, sizeof(c->memory.slots_dir), "%s", cgroup);
+	c->memory.slots_have_controller =
+		(c->controllers.v2_capabilities & EXEC_CAP_MEMORY) ||
+		(cgroup[0] != '\0' &&
+		 strcmp(c->controllers.v1_paths[CONTROLLER_MEMORY], cgroup) == 0);
 	return test;
 }
 

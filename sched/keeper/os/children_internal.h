@@ -83,8 +83,9 @@ struct child {
 	uint64_t oom_kill_us;  /* when to kill it for its memory; 0: not due */
 	uint64_t memory_limit; /* bytes; 0: unlimited */
 	uint64_t marked_memory[MEMORY_MARK_COUNT];
-	int pending_signal; /* for descendants outside its process group; 0: none */
-	bool has_orphans;   /* at the last find_orphans() */
+	uint64_t oom_badness; /* of its worst process, at the last decision */
+	int pending_signal;   /* for descendants outside its process group; 0: none */
+	bool has_orphans;     /* at the last find_orphans() */
 	struct usage_probe *probe;
 	uint64_t cgroup_cpu_us; /* at its start */
 	uint64_t cpu_us;        /* of the processes reaped so far */
@@ -94,6 +95,7 @@ struct child {
 
 struct memory_watch {
 	char slots_dir[KEEPER_TEXT_MAX];
+	bool slots_have_controller; /* so a job without a limit has a memory cgroup too */
 	struct outer_cgroups cgroups;
 	uint64_t next_check_us, next_scan_us;
 	uint64_t marked_free[MEMORY_MARK_COUNT];
@@ -105,12 +107,6 @@ struct memory_watch {
 	uint64_t kill_us;                /* when that was last seen to rise */
 };
 
-struct disk_eviction {
-	int32_t pid;
-	enum disk_resource resource;
-	uint64_t used, total;
-};
-
 struct disk_watch {
 	struct disk_sampler *sampler; /* NULL until children_watch_disks() */
 	bool has_jobs;                /* as the sampler was last told */
@@ -119,9 +115,8 @@ struct disk_watch {
 	struct job_survey *survey; /* the one in progress, or NULL */
 	/* As the latest survey began. */
 	bool trims_caches[JOB_DISK_COUNT];
-	uint64_t survey_started_us, survey_free_bytes;
-	uint64_t next_survey_us, survey_count;
-	struct disk_eviction evictions[JOB_DISK_COUNT * DISK_RESOURCE_COUNT];
+	uint64_t survey_started_us;
+	uint64_t survey_count;
 	uint32_t eviction_count;
 	struct keeper_status status;
 };

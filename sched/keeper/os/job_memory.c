@@ -90,6 +90,14 @@ static void read_counters(struct member *member)
 	member->shared = find_kib(status, "\nRssShmem:");
 }
 
+uint64_t process_memory_mapped(int32_t pid)
+{
+	struct member member = {.process.pid = pid};
+
+	read_counters(&member);
+	return member.anonymous + member.shared;
+}
+
 /* Until a walk, a forked process is taken to share all that it can have inherited. */
 static uint64_t most_inherited(const struct member *member)
 {

@@ -11,7 +11,8 @@
 
 /* Where to look for a job's memory. */
 struct memory_source {
-	char cgroup[KEEPER_TEXT_MAX];  /* its own memory cgroup, or "" */
+	char cgroup[KEEPER_TEXT_MAX]; /* its own memory cgroup, or "" */
+	bool is_cgroup_v2;
 	char workdir[KEEPER_TEXT_MAX]; /* "" unless it is private */
 	uint64_t started_wall_us;      /* by the coarse clock, which gives files their times */
 	uint64_t limit;                /* bytes; 0: none, or the kernel enforces it */
@@ -32,3 +33,6 @@ void job_memory_close(struct job_memory *memory);
 /* Returns bytes. The job's processes are those with this `mark`. May block on their address spaces. */
 uint64_t job_memory_measure(struct job_memory *memory, const struct procfs_snapshot *processes,
 			    const void *mark, enum memory_walk walk);
+
+/* What one process has mapped of such memory, shared or not. The OOM killer goes by that. */
+uint64_t process_memory_mapped(int32_t pid);

@@ -59,10 +59,8 @@ void outer_cgroups_find(struct outer_cgroups *out, const char *mounts, const cha
 		if (is_v2 || sscanf(line, "%*u:memory:%400[^\n]", own) == 1) {
 			snprintf(path, sizeof(path), "%s%s%s", mounts, is_v2 ? "" : "/memory", own);
 			add_ancestors(out, path, is_v2);
-			if ((!is_v2 || out->own[0] == '\0') && strlen(path) < sizeof(out->own)) {
+			if ((!is_v2 || out->own[0] == '\0') && strlen(path) < sizeof(out->own))
 				memcpy(out->own, path, strlen(path) + 1);
-				out->is_own_v2 = is_v2;
-			}
 		}
 		line += strcspn(line, "\n");
 	}
@@ -83,16 +81,22 @@ static uint64_t v2_headroom(const char *path, uint64_t limit, uint64_t free_swap
 	return memory_subtract(limit, used) + min_u64(swap_room, free_swap);
 }
 
-/* Its usage includes the kernel's caches, which it does not list, so only what is certain counts. */
+/* Its usage includes the kernel's caches, and it does not say how much of them can be reclaimed, so
+ * they count as free. The usage is current, but the statistics can lag by two seconds. */
 static uint64_t v1_headroom(const char *path, uint64_t limit, uint64_t free_swap)
 {
 	char stat[4096];
 
 	cgroup_read(path, "memory.stat", stat, sizeof(stat));
-	const uint64_t used =
+	const uint64_t listed =
 		cgroup_find_value(stat, "total_rss", 0) + cgroup_find_value(stat, "total_shmem", 0);
+	const uint64_t caches = cgroup_find_value(stat, "total_active_file", 0) +
+				cgroup_find_value(stat, "total_inactive_file", 0) +
+				read_number(path, "memory.kmem.usage_in_bytes", 0);
+	const uint64_t charged =
+		memory_subtract(read_number(path, "memory.usage_in_bytes", 0), caches);
 
-	return memory_subtract(limit, used) + free_swap;
+	return memory_subtract(limit, max_u64(listed, charged)) + free_swap;
 }
 
 static struct memory_headroom headroom_of(uint64_t bytes, uint64_t limit)
@@ -136,11 +140,5 @@ uint64_t memory_count_oom_kills(void)
 
 uint64_t memory_count_own_oom_kills(const struct outer_cgroups *cgroups)
 {
-	char text[512] = "";
-
-	if (cgroups->own[0] != '\0')
-		cgroup_read(cgroups->own,
-			    cgroups->is_own_v2 ? "memory.events" : "memory.oom_control", text,
-			    sizeof(text));
-	return cgroup_find_value(text, "oom_kill", OOM_KILLS_UNKNOWN);
+	return cgroup_count_oom_kills(cgroups->own);
 }

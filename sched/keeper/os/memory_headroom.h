@@ -6,6 +6,7 @@
 #include <stdint.h>
 
 #include "core/base/limits.h"
+#include "sched/os/cgroup.h"
 
 #define OUTER_CGROUPS_MAX 4u
 
@@ -18,7 +19,6 @@ struct outer_cgroups {
 		uint64_t limit;
 	} items[OUTER_CGROUPS_MAX];
 	char own[KEEPER_TEXT_MAX]; /* the memory cgroup of the process itself, or "" */
-	bool is_own_v2;
 	bool kills_all; /* memory.oom.group is set, so the kernel would kill the whole worker */
 };
 
@@ -43,6 +43,5 @@ struct memory_headroom memory_headroom_read(const struct outer_cgroups *cgroups,
 					    const char *meminfo);
 /* The number of processes that the OOM killer has killed on this machine since its boot. */
 uint64_t memory_count_oom_kills(void);
-#define OOM_KILLS_UNKNOWN UINT64_MAX
 /* How many of them were in the `own` cgroup. */
 uint64_t memory_count_own_oom_kills(const struct outer_cgroups *cgroups);

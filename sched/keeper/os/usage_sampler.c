@@ -3,7 +3,6 @@
 
 #include <pthread.h>
 #include <stdlib.h>
-#include <string.h>
 #include <sys/queue.h>
 #include <time.h>
 #include <unistd.h>
@@ -84,20 +83,13 @@ static void note_orphans(const struct procfs_snapshot *processes)
 	}
 }
 
-/* The slot's own cgroup has the memory controller, and tells whose an orphan is. */
-static bool is_in_one_cgroup(const struct usage_probe *probe)
-{
-	return probe->tree.cgroup[0] != '\0' &&
-	       strcmp(probe->source.cgroup, probe->tree.cgroup) == 0;
-}
-
 static void sample_trees(struct process_tree *const *trees, uint32_t count, enum memory_walk walk)
 {
 	struct procfs_snapshot processes = {0};
 	bool needs_procfs = false;
 
-	for (uint32_t i = 0; i < count; i++)
-		needs_procfs |= !is_in_one_cgroup((struct usage_probe *)trees[i]);
+	for (uint32_t i = 0; i < count; i++) /* under cgroup v1, for the orphans */
+		needs_procfs |= !((struct usage_probe *)trees[i])->source.is_cgroup_v2;
 	if (needs_procfs)
 		process_trees_sample(trees, count, &processes);
 	for (uint32_t i = 0; i < count; i++) {

@@ -1,0 +1,144 @@
+"""Holds memory of one kind, for memory_matrix.py.
+
+    workload.py KIND hold MIB GATE    holds that much, prints `ready`, and exits once the file GATE exists
+    workload.py KIND leak MIB         goes on to take that much
+    workload.py KIND crowd POD        takes nearly all of that cgroup's memory, for a moment
+"""
+import itertools
+import mmap
+import os
+import signal
+import sys
+import time
+from collections.abc import Iterator
+from pathlib import Path
+
+MIB = 1 << 20
+STEP = 4 * MIB
+STEP_S = 0.015
+SHM = Path("/dev/shm/witan-matrix")
+# Each kind takes one more STEP whenever it is resumed.
+Steps = Iterator[None]
+
+
+def fill(mapping: mmap.mmap, start: int = 0, size: int = STEP) -> mmap.mmap:
+    for offset in range(start, start + size, mmap.PAGESIZE):
+        mapping[offset] = 1
+    return mapping
+
+
+def append(descriptor: int) -> None:
+    for _ in range(STEP // MIB):
+        os.write(descriptor, b"x" * MIB)
+
+
+def fork_reader(mappings: list[mmap.mmap]) -> None:
+    if os.fork() == 0:
+        for mapping in mappings:
+            assert all(mapping[::mmap.PAGESIZE])
+        signal.pause()
+
+
+def private() -> Steps:
+    held = []
+    while True:
+        held.append(fill(mmap.mmap(-1, STEP, flags=mmap.MAP_PRIVATE)))
+        yield
+
+
+def anonymous_shared() -> Steps:
+    """Further processes map the same pages."""
+    held = []
+    while True:
+        held.append(fill(mmap.mmap(-1, STEP, flags=mmap.MAP_SHARED)))
+        if len(held) in (11, 12):
+            fork_reader(held)
+        yield
+
+
+def copy_on_write() -> Steps:
+    """Four processes share 48 MiB. Each further one copies that, which changes no process's resident size."""
+    table = mmap.mmap(-1, 48 * MIB, flags=mmap.MAP_PRIVATE)
+    for start in range(0, len(table), STEP):
+        fill(table, start)
+        yield
+    for _ in range(3):
+        fork_reader([table])
+    while True:
+        order_end, order = os.pipe()
+        done, done_end = os.pipe()
+        if os.fork() == 0:
+            for start in range(0, len(table), STEP):
+                os.read(order_end, 1)
+                fill(table, start)
+                os.write(done_end, b".")
+            signal.pause()
+        os.close(done_end)
+        for _ in range(0, len(table), STEP):
+            os.write(order, b".")
+            if not os.read(done, 1):
+                os.kill(os.getpid(), signal.SIGKILL)  # as the kernel has done to the child
+            yield
+
+
+def written_and_mapped(descriptor: int) -> Steps:
+    """The first 32 MiB are mapped too."""
+    held = []
+    for start in itertools.count(0, STEP):
+        append(descriptor)
+        if start < 32 * MIB:
+            held.append(fill(mmap.mmap(descriptor, STEP, offset=start)))
+        yield
+
+
+def memfd() -> Steps:
+    return written_and_mapped(os.memfd_create("held"))
+
+
+def tmpfs() -> Steps:
+    return written_and_mapped(os.open(SHM / f"{sys.argv[2]}-{os.getpid()}", os.O_RDWR | os.O_CREAT))
+
+
+def closed_files() -> Steps:
+    for number in itertools.count():
+        descriptor = os.open(f"part-{number}", os.O_WRONLY | os.O_CREAT)
+        append(descriptor)
+        os.close(descriptor)
+        yield
+
+
+def used_by(cgroup: Path) -> int:
+    """Without its children. The kernel's sums over them can lag by two seconds."""
+    stat = {key: int(value) for key, value in map(str.split, (cgroup / "memory.stat").read_text().splitlines())}
+    return stat.get("rss", stat.get("anon", 0)) + stat["shmem"]
+
+
+def is_nearly_full(pod: Path) -> bool:
+    """Less is left than the keeper's margin of a sixteenth, and enough for the kernel to kill nothing."""
+    limit = int(next(path for path in (pod / "memory.max", pod / "memory.limit_in_bytes") if path.exists()).read_text())
+    used = sum(used_by(cgroup) for cgroup in pod.glob("**") if (cgroup / "cgroup.procs").read_text())
+    return limit - used < limit // 16 - STEP
+
+
+def main(kind: str, action: str, argument: str, gate: str = "") -> None:
+    steps = globals()[kind]()
+    if action == "crowd":
+        if os.getpgrp() != os.getpid():
+            os.setpgid(0, 0)
+        while not is_nearly_full(Path(argument)):
+            next(steps)
+            time.sleep(STEP_S)
+        time.sleep(1.2)
+        signal.signal(signal.SIGTERM, signal.SIG_IGN)
+        os.killpg(0, signal.SIGTERM)
+        return
+    for _ in itertools.islice(steps, int(argument) * MIB // STEP):
+        time.sleep(STEP_S if action == "leak" else 0)
+    print("ready", flush=True)
+    if action == "leak":
+        time.sleep(10)
+    while action == "hold" and not os.path.exists(gate):
+        time.sleep(0.05)
+
+
+main(*sys.argv[1:])
