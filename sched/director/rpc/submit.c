@@ -125,7 +125,8 @@ void rpc_submit_job(struct director *d, const struct submit_request *submit,
 		reply_refuse(d, reply, EXIT_USAGE, ERROR_JOB_NEEDS_UPGRADE);
 		return;
 	}
-	if (job_spec_is_parallel(&copy.spec))
+	/* A key could not tell streamed inputs apart, and would return the result of another. */
+	if (job_spec_is_parallel(&copy.spec) || idempotency_key_is_chosen(submit->key))
 		copy.spec.input = job_stdin_without_session(&copy.spec.input);
 	copy.spec.is_admin_exec = authorize_is_admin_exec(d, &copy.spec, &reply->caller);
 	limit_checks_fill_defaults(d, owner, &copy.spec);

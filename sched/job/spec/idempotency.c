@@ -34,6 +34,17 @@ bool idempotency_key_time(const char *key, uint64_t *created_us)
 	return true;
 }
 
+bool idempotency_key_is_chosen(const char *key)
+{
+	char timed[JOB_KEY_MAX + 1];
+	uint64_t created_us;
+
+	snprintf(timed, sizeof(timed), "%s", key);
+	if (timed[0] == 'k')
+		timed[0] = 't';
+	return key[0] != '\0' && !idempotency_key_time(timed, &created_us);
+}
+
 void idempotency_key_scope(char key[JOB_KEY_MAX + 1], const char *principal)
 {
 	char scoped[NAME_MAX_LEN + 1 + JOB_KEY_MAX + 1];

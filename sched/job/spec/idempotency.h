@@ -18,6 +18,8 @@ void idempotency_key_generate(uint64_t wall_us, const uint8_t random[16],
 			      char out[JOB_KEY_MAX + 1]);
 /* Extract the creation time. Returns false if the key is not a generated one. */
 bool idempotency_key_time(const char *key, uint64_t *created_us);
+/* Whether a user has chosen the key. A client whose clock is wrong sends a generated one as `kSECONDS-HEX`. */
+bool idempotency_key_is_chosen(const char *key);
 
 /* Replace `key` with one that is private to the named principal. A generated key keeps its time. */
 void idempotency_key_scope(char key[JOB_KEY_MAX + 1], const char *principal);
