@@ -49,6 +49,9 @@ static void step_component(struct node *n, enum component component, const struc
 			director_step(n->director, event, n->effects);
 		break;
 	case COMPONENT_WORKER:
+		if (n->worker && n->host)
+			worker_set_has_quota(n->worker, n->host->disk.has_byte_quota ||
+								n->host->disk.has_inode_quota);
 		if (n->worker)
 			worker_step(n->worker, event, n->effects);
 		break;

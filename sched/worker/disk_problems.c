@@ -30,10 +30,15 @@ static bool launcher_disk_is_full(const struct worker *w)
 		!id_is_none(promised_find_unpacked(&w->spool)));
 }
 
+void worker_set_has_quota(struct worker *w, bool has_quota)
+{
+	w->space.has_quota = has_quota;
+}
+
 const char *full_disk_reason(const struct worker *w)
 {
 	if (w->space.is_full)
-		return DISK_FULL_REASON;
+		return w->space.has_quota ? QUOTA_FULL_REASON : DISK_FULL_REASON;
 	return launcher_disk_is_full(w) ? LAUNCHER_DISK_FULL_REASON : NULL;
 }
 

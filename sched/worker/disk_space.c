@@ -158,14 +158,14 @@ bool disk_space_handle_read(struct worker *w, const struct event *event, struct 
 		handle_free_space(w, free_bytes, outbox);
 	if (free_bytes >= disk_reserve_bytes(w->space.disk_size))
 		w->space.was_filled = false;
-	const bool is_full = is_disk_full(w, free_bytes);
+	const bool was_full = w->space.is_full;
 
-	if (is_full && !w->space.is_full)
+	w->space.is_full = is_disk_full(w, free_bytes);
+	if (w->space.is_full && !was_full)
 		outbox_log(outbox, LOG_LEVEL_WARN, "worker is unhealthy: why=\"%s\"",
-			   DISK_FULL_REASON);
-	else if (!is_full && w->space.is_full)
+			   full_disk_reason(w));
+	else if (!w->space.is_full && was_full)
 		outbox_log(outbox, LOG_LEVEL_INFO, "disk has free space again");
-	w->space.is_full = is_full;
 	if (!w->space.keeps_unpacked && free_bytes > 0)
 		offer_unpacked_files(w, free_bytes);
 	w->space.new_free_bytes = free_bytes;

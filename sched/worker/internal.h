@@ -48,6 +48,7 @@ enum keeper_state {
 
 #define KEEPER_OUTDATED_REASON    "its keeper is outdated, and is replaced once its jobs have ended"
 #define DISK_FULL_REASON          "the disk of its data directory is full"
+#define QUOTA_FULL_REASON         "the disk quota of its data directory is full"
 #define LAUNCHER_DISK_FULL_REASON "the disk of its launcher_dir is full"
 
 struct disk_space {
@@ -61,6 +62,7 @@ struct disk_space {
 	bool has_waiter;             /* an attempt waits for the measurement */
 	bool keeps_unpacked;         /* as in worker_config */
 	bool is_full;
+	bool has_quota;
 	bool was_filled; /* a job was killed for that, and the reserve has not been free since */
 	uint64_t
 		new_free_bytes; /* for worker_take_input_room(); 0 if there is no new measurement */

@@ -97,6 +97,8 @@ struct epoch worker_epoch(const struct worker *w);
 /* Record that an operator retired `store`, which allows switching to another store even while
  * attempts are held. */
 void worker_set_retired_store(struct worker *w, struct id store);
+/* Whether the free space of the data directory is that of a quota. Only messages depend on it. */
+void worker_set_has_quota(struct worker *w, bool has_quota);
 /* Offer all slots to the director, or none. Assignments that it has already made still run:
  * refusing one would cost the job an attempt number. */
 void worker_offer_slots(struct worker *w, uint64_t now_us, bool offer, struct outbox *outbox);
