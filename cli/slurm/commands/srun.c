@@ -118,7 +118,9 @@ static int run_as_job(struct slurm_options *options)
 static int run_in_other_job(const struct slurm_options *options, const struct words *words)
 {
 	const char *job = slurm_option(options, "jobid"), *wanted = slurm_option(options, "chdir");
-	const struct words inner = words_after(INNER_SRUN, words);
+	/* Nobody follows the other job's log, so --verbose brings back the warnings of its nodes. */
+	const struct words inner = words_after(
+		slurm_option(options, "quiet") ? INNER_SRUN : INNER_SRUN " --verbose", words);
 	struct words command = words_split("env -C DIRECTORY", " ");
 	char directory[PATH_MAX];
 	struct slurm_jobs jobs = {.states = 1u << SLURM_RUNNING};

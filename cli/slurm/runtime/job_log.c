@@ -49,12 +49,17 @@ void slurm_job_log_warn(const char *format, ...)
 	slurm_job_log_hold(line);
 }
 
-void slurm_job_log_start_holding(void)
+void slurm_job_log_stop_holding(void)
 {
 	for (int end = 0; end < 2; end++) {
 		fd_close(held[end]);
 		held[end] = -1;
 	}
+}
+
+void slurm_job_log_start_holding(void)
+{
+	slurm_job_log_stop_holding();
 	(void)!pipe2(held, O_CLOEXEC | O_NONBLOCK);
 }
 

@@ -16,6 +16,8 @@ void slurm_job_log_warn(const char *format, ...) __attribute__((format(printf, 1
 
 /* Start to hold warnings, without those of the parent. */
 void slurm_job_log_start_holding(void);
+/* Drop the held warnings, and hold no further ones. */
+void slurm_job_log_stop_holding(void);
 void slurm_job_log_hold(struct bytes lines);
 /* Hold what is printed on standard error until the second call, if warnings are held at all. */
 void slurm_job_log_begin_capture(void);

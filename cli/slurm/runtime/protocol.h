@@ -46,6 +46,7 @@ enum slurm_message_type {
 	SLURM_RESIZE,   /* from srun: a new terminal_size */
 	SLURM_WARNINGS, /* to srun: SLURM_ALL_TASKS. Lines to print if the step fails */
 	SLURM_JOIN_WITHOUT_KEY, /* as SLURM_JOIN, from a node that needs the account's key but lacks it */
+	SLURM_LOG_IS_SHOWN, /* to srun: SLURM_ALL_TASKS. The job's submitter gets the logged warnings */
 };
 
 /* The body of a SLURM_SIGNAL for the script that is also for its children. */

@@ -344,6 +344,11 @@ static void follow_mpi(struct step *s, uint32_t node, const struct slurm_message
 	stop_tasks(s);
 }
 
+static bool hides_node_warnings(const struct step *s)
+{
+	return slurm_option(s->options, "quiet") && !slurm_option(s->options, "verbose");
+}
+
 static void receive_from(struct step *s, struct step_node *node)
 {
 	struct slurm_message message;
@@ -352,7 +357,10 @@ static void receive_from(struct step *s, struct step_node *node)
 		return;
 	if (message.type == SLURM_INPUT_TAKEN)
 		node->holds_input = false;
-	if (message.type == SLURM_WARNINGS)
+	/* The user of a terminal would have to leave the job's shell to see the log. */
+	if (message.type == SLURM_LOG_IS_SHOWN && !isatty(STDERR_FILENO))
+		slurm_job_log_stop_holding();
+	if (message.type == SLURM_WARNINGS && !hides_node_warnings(s))
 		slurm_job_log_hold(message.body);
 	if (!runs_task(s, node, message.number))
 		return;

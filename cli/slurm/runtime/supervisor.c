@@ -436,9 +436,10 @@ static int report_failed_start(struct supervisor *s)
 
 /* --- Running --- */
 
-static bool is_job_of_srun(const struct supervisor *s)
+/* srun and salloc print the log of a job that they have submitted. */
+static bool is_log_shown(const struct supervisor *s)
 {
-	return s->payload.srun.count > 0 && strcmp(s->payload.srun.items[0], "srun") == 0;
+	return s->payload.srun.count > 0;
 }
 
 static void accept_steps(struct supervisor *s, const struct pollfd *listener_fds)
@@ -454,7 +455,7 @@ static void accept_steps(struct supervisor *s, const struct pollfd *listener_fds
 			for (uint32_t rank = 0; rank < s->shape.nodes; rank++)
 				slurm_close(&s->peers[rank]);
 			slurm_memory_prefer_as_victim(s->shape.node_memory);
-			slurm_tasks_serve(&srun, s->signal_fd, s->script, is_job_of_srun(s));
+			slurm_tasks_serve(&srun, s->signal_fd, s->script, is_log_shown(s));
 			_exit(0);
 		}
 		if (pid > 0)

@@ -430,6 +430,8 @@ void slurm_tasks_serve(struct slurm_connection *srun, int signal_fd, pid_t scrip
 	slurm_raise_file_limit();
 	slurm_job_log_write(t.step.warnings);
 	slurm_job_log_start_holding();
+	if (is_log_shown)
+		(void)slurm_send(srun, SLURM_LOG_IS_SHOWN, SLURM_ALL_TASKS, BYTES(""));
 	set_node_variables(&t.step);
 	task_input_init(&t.input, &t.step);
 	t.mpi = (struct task_mpi){&t.step, srun, .fds = fds + 2 + 3 * (size_t)t.step.task_count};
@@ -454,7 +456,7 @@ void slurm_tasks_serve(struct slurm_connection *srun, int signal_fd, pid_t scrip
 		pmix_host_stop();
 	const char *warnings = slurm_job_log_held();
 
-	if (warnings[0] && !is_log_shown)
+	if (warnings[0])
 		(void)slurm_send(srun, SLURM_WARNINGS, SLURM_ALL_TASKS, bytes_str(warnings));
 	/* Closing a socket that has unread data would discard what is not yet sent. */
 	shutdown(srun->fd, SHUT_WR);
