@@ -13,7 +13,7 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
-static bool is_partition(const char *name)
+static bool is_known(const char *name)
 {
 	return name[0] == 'a';
 }
@@ -28,7 +28,8 @@ static void check_script(struct bytes input)
 
 	if (slurm_script_check(script) || slurm_script_parse(script, &options))
 		return;
-	(void)slurm_foreign_directives_apply(script, &options, is_partition);
+	(void)slurm_foreign_directives_apply(script, &options,
+					     &(struct slurm_known_names){is_known, is_known});
 	if (slurm_request_read(&options, &request) || slurm_request_shape(&request, &shape))
 		return;
 	const struct words command = slurm_command_encode(&options);

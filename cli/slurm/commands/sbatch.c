@@ -96,17 +96,39 @@ static bool is_partition(const char *name)
 	return words_contain(&names, name);
 }
 
-static void apply_foreign_directives(struct bytes script, struct slurm_options *options,
-				     const struct slurm_options *line)
+static bool is_node(const char *name)
 {
-	if (slurm_option(options, "ignore-pbs") || slurm_option(line, "ignore-pbs"))
-		return;
-	const struct words ignored = slurm_foreign_directives_apply(script, options, is_partition);
+	const struct slurm_nodes nodes = slurm_nodes_read();
 
-	if (ignored.count > 0 && !slurm_option(options, "quiet"))
+	return slurm_nodes_find(&nodes, name) != NULL;
+}
+
+/* Prints any error and returns the exit code. */
+static int apply_foreign_directives(struct bytes script, struct slurm_options *options,
+				    const struct slurm_options *line)
+{
+	const struct slurm_known_names known = {is_partition, is_node};
+	const bool was_array = slurm_option(options, "array") || slurm_option(line, "array");
+
+	if (slurm_option(options, "ignore-pbs") || slurm_option(line, "ignore-pbs"))
+		return 0;
+	const struct slurm_untranslated rest =
+		slurm_foreign_directives_apply(script, options, &known);
+
+	if (rest.is_index && !was_array && slurm_option(options, "array"))
+		return slurm_fail("%s is not set, so all elements of the array would do the same; "
+				  "write SLURM_ARRAY_TASK_ID in the script",
+				  rest.variable);
+	if (slurm_option(options, "quiet"))
+		return 0;
+	if (rest.lines.count > 0)
 		slurm_warn(line, slurm_printf("ignoring `%.500s`; write that as #SBATCH, before "
 					      "the first command",
-					      words_join(&ignored, "`, `")));
+					      words_join(&rest.lines, "`, `")));
+	if (rest.variable)
+		slurm_warn(line, slurm_printf("the job does not get %s; use Slurm's variables",
+					      rest.variable));
+	return 0;
 }
 
 int sbatch_run(struct slurm_options *line)
@@ -132,7 +154,8 @@ int sbatch_run(struct slurm_options *line)
 		slurm_fail("%s", error);
 		return SLURM_EXIT_BAD_OPTION;
 	}
-	apply_foreign_directives(payload.script, &options, line);
+	if (apply_foreign_directives(payload.script, &options, line) != 0)
+		return 1;
 	slurm_request_override(&options, line);
 	const int code = slurm_prepare_options(&options, &request);
 

@@ -147,7 +147,7 @@ static const char *set_array(struct builder *b)
 			    expected, indexes);
 }
 
-/* Mail is never a reason to refuse a job. */
+/* A type of mail that witan does not send is no reason to refuse a job. */
 static const char *set_mail(struct builder *b)
 {
 	const char *type = slurm_option(b->options, "mail-type");

@@ -14,7 +14,8 @@
 
 struct translation {
 	struct slurm_options *options;
-	bool (*is_partition)(const char *name);
+	const struct slurm_known_names *known;
+	bool has_directives;
 	uint32_t node_cpus; /* from ncpus; 0 if none is given */
 	struct words ignored;
 };
@@ -65,13 +66,16 @@ static bool set_file(struct translation *t, const char *option, const char *valu
 
 static bool set_queue(struct translation *t, const char *option, const char *value)
 {
-	return t->is_partition(value) && set_value(t, option, value);
+	return t->known->is_partition(value) && set_value(t, option, value);
 }
 
 /* --- PBS --- */
 
+/* Without a unit, PBS means bytes and Slurm megabytes. */
 static bool set_memory(struct translation *t, const char *option, const char *value)
 {
+	if (matches("+([0-9])", value))
+		return false;
 	if (matches("+([0-9])[kKmMgGtT][bB]", value))
 		value = slurm_copy(bytes_of(value, strlen(value) - 1));
 	return set_value(t, option, value);
@@ -235,10 +239,14 @@ static bool set_plain_name(struct translation *t, const char *option, const char
 	return !strchr(value, '[') && set_value(t, option, value);
 }
 
+/* LSF also takes the name of a group of hosts. */
 static bool set_hosts(struct translation *t, const char *option, const char *value)
 {
 	const struct words names = words_split(value, " ");
 
+	for (uint32_t i = 0; i < names.count; i++)
+		if (!t->known->is_node(names.items[i]))
+			return false;
 	return set_value(t, option, words_join(&names, ","));
 }
 
@@ -317,6 +325,7 @@ static void apply_dialect(struct translation *t, const struct dialect *dialect, 
 			continue;
 		const char *text = slurm_copy(line);
 
+		t->has_directives = t->has_directives || !has_command;
 		if (has_command || slurm_script_split_directive(text, &words))
 			words_add(&t->ignored, slurm_printf("%s%s", dialect->prefix, text));
 		else
@@ -324,13 +333,45 @@ static void apply_dialect(struct translation *t, const struct dialect *dialect, 
 	}
 }
 
-struct words slurm_foreign_directives_apply(struct bytes script, struct slurm_options *options,
-					    bool (*is_partition)(const char *name))
+/* --- Variables --- */
+
+static const char *const index_variables[] = {"PBS_ARRAYID", "PBS_ARRAY_INDEX", "LSB_JOBINDEX",
+					      NULL};
+static const char *const other_variables[] = {
+	"PBS_O_WORKDIR", "PBS_NODEFILE", "PBS_NP", "PBS_JOBID", "LSB_HOSTS", "LSB_JOBID", NULL};
+
+static bool mentions(struct bytes script, const char *text)
 {
-	struct translation t = {.options = options, .is_partition = is_partition};
+	return memmem(script.data, script.len, text, strlen(text)) != NULL;
+}
+
+/* A script that also has `counterpart` is written for both schedulers. */
+static const char *find_variable(struct bytes script, const char *const *names,
+				 const char *counterpart)
+{
+	if (mentions(script, counterpart))
+		return NULL;
+	while (*names && !mentions(script, *names))
+		names++;
+	return *names;
+}
+
+struct slurm_untranslated slurm_foreign_directives_apply(struct bytes script,
+							 struct slurm_options *options,
+							 const struct slurm_known_names *known)
+{
+	struct translation t = {.options = options, .known = known};
 
 	for (size_t i = 0; i < sizeof(dialects) / sizeof(*dialects); i++)
 		apply_dialect(&t, &dialects[i], script);
 	divide_node_cpus(&t);
-	return t.ignored;
+	struct slurm_untranslated result = {.lines = t.ignored};
+
+	if (!t.has_directives)
+		return result;
+	result.variable = find_variable(script, index_variables, "SLURM_ARRAY_TASK_ID");
+	result.is_index = result.variable != NULL;
+	if (!result.variable)
+		result.variable = find_variable(script, other_variables, "SLURM_");
+	return result;
 }
