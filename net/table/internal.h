@@ -19,8 +19,9 @@ struct csv_row {
 struct row_review {
 	uint32_t row_count, first_line, total_line;
 	bool first_row_has_number;
-	bool has_comma[COLUMNS_MAX], starts_with_unit[COLUMNS_MAX],
-		continues_with_text[COLUMNS_MAX];
+	bool has_comma[COLUMNS_MAX];
+	bool starts_with_unit[COLUMNS_MAX], continues_with_text[COLUMNS_MAX];
+	double sum[COLUMNS_MAX]; /* of the numbers without a comma */
 };
 
 void row_review_header(struct input_table *table, const struct csv_row *header);

@@ -1,12 +1,15 @@
 /* Finds a missing header, units, totals and decimal commas. It never changes a row. */
 #include <ctype.h>
 #include <fnmatch.h>
+#include <math.h>
 #include <stdlib.h>
 
 #include "core/base/bytes_ops.h"
 #include "net/table/internal.h"
 
 #define NUMBER_TEXT_MAX 64u
+/* A spreadsheet adds exact values, and writes rounded ones. */
+#define TOTAL_TOLERANCE 0.05
 
 #define THREE_DIGITS    "[0-9][0-9][0-9]"
 /* 0,5 or 1.234,5 or 1,234.5 */
@@ -16,15 +19,22 @@
 /* What stands for a number, and so is no unit. */
 #define NO_NUMBER "@(|na|n/a|nan|none|null|inf|-inf|auto|default|all)"
 
-bool value_is_number(struct bytes value)
+static bool read_number(struct bytes value, double *number)
 {
 	char text[NUMBER_TEXT_MAX], *end;
 
 	if (value.len == 0 || !isdigit(value.data[value.len - 1]) ||
 	    !bytes_to_string(value, text, sizeof(text)))
 		return false;
-	(void)strtod(text, &end);
+	*number = strtod(text, &end);
 	return *end == '\0';
+}
+
+bool value_is_number(struct bytes value)
+{
+	double number;
+
+	return read_number(value, &number);
 }
 
 static bool matches(struct bytes value, const char *pattern)
@@ -63,8 +73,8 @@ void row_review_header(struct input_table *table, const struct csv_row *header)
 		input_table_doubt(
 			table, INPUT_TABLE_NO_COLUMN,
 			"line %u of the table would not run, because it is taken for the names of "
-			"the columns; "
-			"add a header above it. If `%.*s` is a name, put it in double quotes",
+			"the columns; add a header above it. If `%.*s` is a name, put it in double "
+			"quotes",
 			header->line, BYTES_ARG(columns->names[doubtful]));
 }
 
@@ -81,11 +91,32 @@ static void review_comma(struct row_review *review, struct input_table *table,
 	review->has_comma[column] = true;
 	input_table_doubt(table, column,
 			  "line %u of the table has `%.*s` for `%.*s`, which most programs "
-			  "misread; write numbers as "
-			  "1234.5. To pass the comma, put %s in double quotes",
+			  "misread; write numbers as 1234.5. To pass the comma, put %s in double "
+			  "quotes",
 			  row->line, BYTES_ARG(row->columns.values[column]),
 			  BYTES_ARG(input_table_excerpt(row->columns.names[column])),
 			  needs_quotes ? "the column's name" : "each such value");
+}
+
+/* Add the row to the sums. Returns whether one of its numbers may be the sum of those above it. One with a
+ * comma may be, because its value is not known. */
+static bool add_to_sums(struct row_review *review, const struct columns *row)
+{
+	bool may_have_sum = false;
+
+	for (uint32_t i = 0; i < row->count; i++) {
+		double number;
+
+		if (is_number_with_comma(row->values[i]))
+			may_have_sum = true;
+		if (!read_number(row->values[i], &number))
+			continue;
+		if (review->has_comma[i] ||
+		    fabs(number - review->sum[i]) <= TOTAL_TOLERANCE * fabs(number))
+			may_have_sum = true;
+		review->sum[i] += number;
+	}
+	return may_have_sum;
 }
 
 void row_review_add(struct row_review *review, struct input_table *table, const struct csv_row *row)
@@ -113,7 +144,8 @@ void row_review_add(struct row_review *review, struct input_table *table, const 
 		review->first_line = row->line;
 		review->first_row_has_number = has_number;
 	}
-	const bool may_be_total = !is_first && has_number && !row->is_value_quoted[0];
+	const bool may_have_sum = add_to_sums(review, &row->columns);
+	const bool may_be_total = !is_first && may_have_sum && !row->is_value_quoted[0];
 
 	review->total_line =
 		may_be_total && matches(row->columns.values[0], TOTAL_LABEL) ? row->line : 0;

@@ -369,6 +369,35 @@ static bool may_be_inherited(struct bytes variable)
 	return true;
 }
 
+/* Whether a shell would expand a variable after `before`, the start of its script. */
+static bool is_expanded_after(struct bytes before)
+{
+	uint8_t quote = 0;
+	bool is_escaped = false;
+
+	for (size_t i = 0; i < before.len; i++) {
+		const uint8_t c = before.data[i];
+
+		if (is_escaped)
+			is_escaped = false;
+		else if (c == '\\' && quote != '\'')
+			is_escaped = true;
+		else if (c == quote)
+			quote = 0;
+		else if (!quote && (c == '\'' || c == '"'))
+			quote = c;
+	}
+	return !is_escaped && quote != '\'';
+}
+
+/* The text of `script` before the $ of `variable`, which is a part of it. */
+static struct bytes before_variable(struct bytes script, struct bytes variable)
+{
+	const uint8_t *dollar = memrchr(script.data, '$', (size_t)(variable.data - script.data));
+
+	return bytes_of(script.data, (size_t)(dollar - script.data));
+}
+
 /* Refuses $name for $COLUMN_name, unless the job also names that column in the right way. */
 static bool check_script(struct argument_check *check, struct bytes script)
 {
@@ -377,6 +406,7 @@ static bool check_script(struct argument_check *check, struct bytes script)
 
 		if (column == check->columns->count || may_be_inherited(variable) ||
 		    !is_unset(check, script, variable) ||
+		    !is_expanded_after(before_variable(script, variable)) ||
 		    placeholder_names_column(check->spec, check->columns->names[column]))
 			continue;
 		return input_table_fail(check->table,
@@ -388,11 +418,30 @@ static bool check_script(struct argument_check *check, struct bytes script)
 	return true;
 }
 
+/* Whether {name} belongs to the code in `argument`: as a statement of awk, or as a variable that also
+ * appears by itself, like that of a Python f-string. */
+static bool is_code(struct bytes argument, struct bytes name)
+{
+	if (bytes_equal(name, BYTES("print")) || bytes_equal(name, BYTES("exit")))
+		return true;
+	for (size_t i = 0; i < argument.len; i++) {
+		const uint8_t previous = i > 0 ? argument.data[i - 1] : ' ';
+		const struct bytes rest = bytes_of(argument.data + i, argument.len - i);
+
+		if (!is_word_character(previous) && !strchr("{$-", previous) &&
+		    bytes_equal(leading_word(rest), name))
+			return true;
+	}
+	return false;
+}
+
 /* Refuses {alpah} for a column `alpha`, unless the job also names that column in the right way. */
 static bool check_similar_names(struct argument_check *check, struct bytes argument)
 {
-	for (struct bytes before, name; check->name_searches < NAME_SEARCHES_MAX &&
-					placeholder_next(&argument, &before, &name);) {
+	struct bytes rest = argument, before, name;
+
+	while (check->name_searches < NAME_SEARCHES_MAX &&
+	       placeholder_next(&rest, &before, &name)) {
 		/* {{name}} belongs to a template, and %{name} to a format. */
 		if (before.len > 0 && strchr("{%", before.data[before.len - 1]))
 			continue;
@@ -401,7 +450,8 @@ static bool check_similar_names(struct argument_check *check, struct bytes argum
 		if (column == check->columns->count)
 			continue;
 		check->name_searches++;
-		if (placeholder_names_column(check->spec, check->columns->names[column]))
+		if (is_code(argument, name) ||
+		    placeholder_names_column(check->spec, check->columns->names[column]))
 			continue;
 		return input_table_fail(check->table,
 					"{%.*s} is not a column; in a script, read the variable "

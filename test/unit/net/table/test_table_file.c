@@ -124,6 +124,10 @@ static void units_and_totals_run_only_in_quotes(void **state)
 	expect_error("a,b\nx,1\nTotal,1\n", "line 3 looks like a total");
 	expect_rows("a,b\nx,1\n\"Total\",1\n", "x\t1\t\nTotal\t1\t\n");
 	expect_rows("op\nmean\nsum\n", "mean\t\nsum\t\n");
+	expect_rows("op,n\nmin,8\nmax,8\nsum,8\n", "min\t8\t\nmax\t8\t\nsum\t8\t\n");
+	expect_error("a,year,b\nx,2020,3.3\ny,2020,3.3\nsum,2020,6.7\n",
+		     "line 4 looks like a total");
+	expect_error("a;b\nx;0,5\ny;1,5\nTotal;2\n", "line 4 looks like a total");
 }
 
 static void lists_combine_with_the_last_changing_fastest(void **state)
@@ -213,6 +217,19 @@ static void a_script_cannot_misspell_a_column(void **state)
 	assert_true(is_accepted(ARGV("python3", "-c", "print(f'{alphas}')", "{alpha}")));
 	assert_true(is_accepted(ARGV("sh", "-c", "awk '{next}'; echo {{alphas}} {m} %{alphas}")));
 	assert_true(is_accepted(ARGV("jq", "--arg", "alpha", "1", ". + $alpha")));
+}
+
+static void a_script_keeps_the_names_of_other_languages(void **state)
+{
+	(void)state;
+	expect_rows("stem,point,size\na,b,c\n", "a\tb\tc\t\n");
+	assert_true(is_accepted(ARGV("python3", "-c", "for step in 1, 2: print(f'{step}')")));
+	assert_true(is_accepted(ARGV("sh", "-c", "Rscript -e 'print(df$size)'")));
+	assert_true(is_accepted(ARGV("sh", "-c", "Rscript -e \"print(df\\$size)\"")));
+	assert_true(is_accepted(ARGV("sh", "-c", "awk '{print}' file")));
+	assert_false(is_accepted(ARGV("sh", "-c", "echo \"it's $size\"")));
+	assert_false(is_accepted(ARGV("sh", "-c", "echo 'a' \\' $size")));
+	assert_false(is_accepted(ARGV("sh", "-c", "fit --step={step}")));
 }
 
 static void a_script_cannot_contain_a_column(void **state)
@@ -434,6 +451,7 @@ int main(void)
 		cmocka_unit_test(a_number_with_a_comma_is_refused_if_the_job_may_read_it),
 		cmocka_unit_test(numeric_names_need_a_job_that_names_a_column),
 		cmocka_unit_test(a_script_cannot_misspell_a_column),
+		cmocka_unit_test(a_script_keeps_the_names_of_other_languages),
 		cmocka_unit_test(lists_combine_with_the_last_changing_fastest),
 		cmocka_unit_test(a_script_cannot_contain_a_column),
 		cmocka_unit_test(a_shell_gets_a_column_with_a_non_ascii_name_as_an_argument),
