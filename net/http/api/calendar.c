@@ -9,6 +9,8 @@
 #include "net/http/api/value.h"
 #include "sched/api/command_job.h"
 #include "sched/api/record_columns.h"
+#include "sched/job/file/job_file.h"
+#include "sched/job/spec/command_mistakes.h"
 
 #define ZONE_FILE_MAX (64u << 10) /* the largest in tzdata has 4 KiB */
 
@@ -122,6 +124,20 @@ static bool read_schedule(struct api_call *call, struct calendar_record *entry)
 	return read_zone(call, entry);
 }
 
+static bool check_command(struct api_call *call, struct bytes text)
+{
+	const struct job_file_options options = {.path = "command", .validate_only = true};
+	char error[JOB_FILE_ERROR_MAX], advice[COMMAND_MISTAKE_TEXT_MAX];
+	struct job_file file;
+
+	if (job_file_parse(text, &options, &file, error) != OK)
+		return true; /* the director reports it, after it has checked the role */
+	const bool is_right = command_check_job(&file.submit.spec, advice);
+
+	job_file_fini(&file);
+	return is_right || api_fail(call, 400, "command", "%s", advice);
+}
+
 static bool format_command(struct api_call *call, struct buffer *text)
 {
 	const json_t *command = json_object_get(call->input, "command");
@@ -134,8 +150,10 @@ static bool format_command(struct api_call *call, struct buffer *text)
 	free(argv);
 	if (err == ERR_MALFORMED)
 		return api_fail(call, 400, "command", "`command` has a line break; use `file`");
-	return err == OK || api_fail(call, 413, "command", "`command` is larger than %u KiB",
-				     JOB_TEXT_MAX >> 10);
+	if (err != OK)
+		return api_fail(call, 413, "command", "`command` is larger than %u KiB",
+				JOB_TEXT_MAX >> 10);
+	return check_command(call, buffer_bytes(text));
 }
 
 /* The entry borrows from `text` and `settings`. */

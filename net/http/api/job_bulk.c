@@ -1,4 +1,6 @@
 /* Operations that apply an action to one page of the jobs that match a filter. */
+#include <stdio.h>
+
 #include "net/http/api/jobs.h"
 #include "net/http/api/operations.h"
 #include "net/http/api/render.h"
@@ -13,6 +15,8 @@ struct bulk {
 static API_SCHEMA(query_schema, NULL, &job_filter_schema,
 		  FIELD("all", BOOL, "Required if there is no filter"));
 
+static API_SCHEMA(retry_query_schema, NULL, &query_schema, DISCARD_CHECKPOINT_FIELD);
+
 static API_SCHEMA(refusal_schema, "JobRefusal", NULL,
 		  FIELD("id", STRING, "The job's id", .required = true),
 		  FIELD("message", STRING, "Why it was not changed", .required = true));
@@ -21,8 +25,7 @@ static API_SCHEMA(result_schema, "BulkResult", NULL,
 		  FIELD("changed", STRING, "The ids of the jobs that were changed", .list = true),
 		  FIELD("refused", OBJECT, "The other matching jobs", .list = true,
 			.schema = &refusal_schema),
-		  FIELD("warnings", STRING, "What the changes have given up, such as a checkpoint",
-			.list = true),
+		  FIELD("warnings", STRING, "What the changes have left undone", .list = true),
 		  FIELD("next_cursor", STRING,
 			"Repeat the request with this `cursor` until it is null"));
 
@@ -39,9 +42,16 @@ static const char *current_job(const struct bulk *bulk)
 static void send_action(struct api_call *call, const char *job, api_result_fn *done)
 {
 	const struct bulk *bulk = call->state;
+	struct job_action_request request = {.action = bulk->action,
+					     .discards_checkpoint =
+						     value_bool(call->input, "discard_checkpoint")};
 
-	api_rpc(call, call->operation->rpc,
-		job_action_encode(bulk->action, job, api_arguments(call)), done);
+	snprintf(request.prefix, sizeof(request.prefix), "%s", job);
+	const enum err err = request.discards_checkpoint
+				     ? job_action_request_encode(&request, api_arguments(call))
+				     : job_action_encode(bulk->action, job, api_arguments(call));
+
+	api_rpc(call, call->operation->rpc, err, done);
 }
 
 static void on_changed(struct api_call *call, struct bytes body);
@@ -175,6 +185,6 @@ const struct api_operation api_jobs_retry = {
 	.handler = start_bulk,
 	.rpc = RPC_JOB_ACTION,
 	.action = JOB_ACTION_RETRY,
-	.query = &query_schema,
+	.query = &retry_query_schema,
 	.response = &result_schema,
 };

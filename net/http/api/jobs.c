@@ -325,9 +325,7 @@ const struct api_operation api_job_stop = {
 	.repeatable = true,
 };
 
-static API_SCHEMA(continue_schema, NULL, NULL,
-		  FIELD("discard_checkpoint", BOOL,
-			"Go on even if the latest checkpoint cannot be stored"));
+static API_SCHEMA(continue_schema, NULL, NULL, DISCARD_CHECKPOINT_FIELD);
 
 const struct api_operation api_job_resume = {
 	ACTION(RESUME),

@@ -8,6 +8,9 @@
 /* Copy the path's job reference. Responds with an error if it cannot be one. */
 bool jobs_read_reference(struct api_call *call, char out[JOB_REF_LEN + 1]);
 
+#define DISCARD_CHECKPOINT_FIELD                                                                   \
+	FIELD("discard_checkpoint", BOOL, "Go on even if the latest checkpoint cannot be stored")
+
 extern const struct api_schema job_summary_schema, job_filter_schema;
 /* The query for the parameters of the filter. */
 struct listing_query jobs_filter_query(const struct api_call *call);
