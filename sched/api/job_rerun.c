@@ -39,4 +39,4 @@ CODEC_CHECKED(job_rerun_request, check_request, FIELD_STR(prefix), FIELD_CUSTOM(
 	      FIELDS_IF_SET(FIELD_U64(limits.memory), FIELD_U64(limits.timeout_ms),
 			    FIELD_U64(limits.max_output), FIELD_U32(limits.cpu_percent),
 			    FIELD_U32(limits.processes), FIELD_U32(limits.max_parallel)),
-FIELDS_IF_SET(FIELD_BOOL(discards_checkpoint)));
+	      FIELDS_IF_SET(FIELD_BOOL(discards_checkpoint)));

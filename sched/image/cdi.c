@@ -207,10 +207,9 @@ bool cdi_add_gpus(struct binds *binds)
 	}
 	if (ok && !found && needs_file)
 		ok = report("no CDI file on this worker lists the job's GPUs, so the image would "
-			    "get no driver libraries; "
-			    "run `nvidia-ctk cdi generate --output=/etc/cdi/nvidia.yaml` there. If "
-			    "the job brings its own, "
-			    "add --env NVIDIA_VISIBLE_DEVICES=void");
+			    "get no driver libraries; run `nvidia-ctk cdi generate "
+			    "--output=/etc/cdi/nvidia.yaml` there. If the job brings its own, add "
+			    "--env NVIDIA_VISIBLE_DEVICES=void");
 	if (!ok)
 		supervisor_status_set_fault(START_FAULT_SETUP);
 	if (found)

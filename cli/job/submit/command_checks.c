@@ -70,8 +70,7 @@ static int check_words(const struct command_line *line)
 			    "only a column's {NAME} is replaced in `%.100s`; use --each, "
 			    "--each-row or --each-file for columns, or `sh -c` with "
 			    "\"$WITAN_LINE\" or $WITAN_INDEX. To pass it as written, use `sh -c`, "
-			    "and put \\ "
-			    "before it in the script",
+			    "and put \\ before it in the script",
 			    word);
 	case COMMAND_HAS_FOREIGN_INDEX:
 		return fail(EXIT_USAGE, "the index is in $WITAN_INDEX; use `sh -c` to expand it");

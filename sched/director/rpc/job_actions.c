@@ -403,8 +403,7 @@ static const char *check_checkpoint(const struct director *d, const struct job_v
 	    !checkpoint_retry_gives_up(d, view->entry, &view->job))
 		return NULL;
 	return "its latest checkpoint is damaged, or has no room; `witan why` says which. To go on "
-	       "without it, "
-	       "add --discard-checkpoint to `witan job resume`, `retry` or `rerun`, or "
+	       "without it, add --discard-checkpoint to `witan job resume`, `retry` or `rerun`, or "
 	       "discard_checkpoint=true in the API";
 }
 
