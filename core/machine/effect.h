@@ -89,6 +89,7 @@ struct spawn_request {
 	uint64_t max_output; /* bytes per stream, kept as head and tail; 0: no limit */
 	/* CLOCK_BOOTTIME after which the child must not start; UINT64_MAX for no deadline */
 	uint64_t start_deadline_us;
+	bool runs_once;       /* it would not be queued again after a shortage */
 	bool create_workdir;  /* the directory is managed by witan and created for the child */
 	bool require_workdir; /* it must exist already, as an earlier step used it */
 	uint64_t tmpdir_key;  /* create this one (sched/proto/exec/job_tmpdir.h); 0: none */
