@@ -153,16 +153,18 @@ static void share_with_other_users(const struct image_plan *plan)
 {
 	mode_t mode = 0777;
 	struct statfs fs;
+	struct stat st;
 
 	/* `cp -a . PATH` would give that mode to a directory of the worker. */
 	for (uint32_t i = 0; i < plan->mount_count; i++)
 		if (!plan->mounts[i].read_only)
 			mode = 0755;
 	(void)chmod(".", mode);
-	/* Opening /dev/stdout or a secret's /dev/fd/N checks these modes. */
+	/* Opening /dev/stdout or a secret's /dev/fd/N checks these modes.
+	 * UPGRADE_FROM(0.6.0): a pipe's other bits stay only for sched/os/end_mark.h. */
 	for (int fd = 0; fd < (int)(SECRET_FIRST_FD + SECRETS_MAX); fd++)
-		if (fstatfs(fd, &fs) == 0 && fs.f_type == PIPEFS_MAGIC)
-			(void)fchmod(fd, 0666);
+		if (fstatfs(fd, &fs) == 0 && fs.f_type == PIPEFS_MAGIC && fstat(fd, &st) == 0)
+			(void)fchmod(fd, (st.st_mode & ALLPERMS) | 0666);
 		else if (fcntl(fd, F_GET_SEALS) > F_SEAL_SEAL) /* which any file on a tmpfs has */
 			(void)fchmod(fd, 0444);
 }
