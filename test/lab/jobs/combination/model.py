@@ -190,6 +190,10 @@ def success(**options):
     return Attempt({"succeeded"}, 0, ["finished"], **options)
 
 
+def counts_as_timeout(job):
+    return job["ending"] == "timeout" or (job["ending"] == "warning" and bool(job["checkpoint"]))
+
+
 def first_attempt(job, times, rank):
     """The attempt that the lab ends. The first task to end has the others aborted."""
     warned = ["warned"] if times.warns else []
@@ -200,7 +204,8 @@ def first_attempt(job, times, rank):
         case "failure":
             return Attempt({"exit_code"}, FAILED, ["finished"])
         case "warning":
-            return Attempt({"exit_code"}, FAILED, ["warned", "finished"], least_duration_s=times.first_signal)
+            cause = "timeout" if counts_as_timeout(job) else "exit_code"
+            return Attempt({cause}, FAILED, ["warned", "finished"], least_duration_s=times.first_signal)
         case "timeout":
             return Attempt({"timeout"} | raced, STOPPED, [*warned, "stopped"], least_duration_s=times.timeout)
         case "cancel":
@@ -231,7 +236,7 @@ def ended_by_lab(job, times):
     elif job["ending"] in ("drain", "keeper"):
         outcome = Outcome("failed", "worker_error", None)
     else:
-        outcome = Outcome("failed", "timeout" if job["ending"] == "timeout" else "exit_code", first.exit_code)
+        outcome = Outcome("failed", "timeout" if counts_as_timeout(job) else "exit_code", first.exit_code)
     for rank in script_ranks(job):
         outcome.attempts["main", rank] = [first_attempt(job, times, rank)]
         if runs_again(job):
