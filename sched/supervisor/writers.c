@@ -237,9 +237,8 @@ static void name_remaining(const struct scan *scan)
 		if (count > NAMED_MAX)
 			continue;
 		if (process->is_writing)
-			report("%s (pid %d) is still writing a result after kill_after; end or "
-			       "wait "
-			       "for it in the job",
+			report("%s (pid %d) is still writing a result after kill_after; "
+			       "end or wait for it in the job",
 			       process->name, (int)process->pid);
 		else
 			report("warning: %s (pid %d) is still running, and what it writes later is "
