@@ -1,7 +1,7 @@
 """Jobs' memory on a real kernel: kinds of memory, with and without job cgroups, in a cgroup that stands for a pod.
 
-It does everything through a root shell, so the same cells run in lab/workers/memory-matrix, on this machine's version of
-cgroups, and in vm/test_memory.py, on version 2.
+It does everything through a root shell, so the same cells run in lab/workers/memory-matrix, on this machine's version
+of cgroups, and in vm/test_memory.py, on version 2.
 """
 import contextlib
 import json
@@ -70,28 +70,27 @@ class Pod:
         return [row["cause"] for row in self.rows(f"job attempts {job}")], self.rows(f"job show {job}")[0]
 
     @contextlib.contextmanager
-    def steady_neighbour(self, kind: str, flags: str = "") -> Iterator[None]:
+    def steady_neighbour(self, kind: str, flags: str = "", held_mib: int = HELD_MIB) -> Iterator[None]:
         """It must succeed at its first attempt, with a peak of what it holds and its interpreter."""
         gate = f"{self.folder}/gate-{secrets.token_hex(4)}"
-        job = self.submit(f"{kind} hold {HELD_MIB} {gate}", flags)
+        job = self.submit(f"{kind} hold {held_mib} {gate}", flags)
         self.shell(until(f"{self.command(f'logs {job}')} 2>/dev/null | grep -q ready"))
         self.shell(f"sleep 1.1 && touch {gate}.sampled &")
         yield
         self.shell(until(f"mv {gate}.sampled {gate} 2>/dev/null"))
         causes, row = self.wait(job)
         assert causes == ["succeeded"], (kind, causes, row["reason"])
-        assert HELD_MIB <= row["peak_memory_bytes"] / MIB <= HELD_MIB + 16, (kind, row["peak_memory_bytes"] / MIB)
-        self.shell(f"rm -f {SHM}/*")
+        assert held_mib <= row["peak_memory_bytes"] / MIB <= held_mib + 16, (kind, row["peak_memory_bytes"] / MIB)
 
 
 def check_culprits(pod: Pod, kind: str) -> None:
     """First a program that is no job takes the pod's memory, and then a job does."""
-    with pod.steady_neighbour(kind):
+    with pod.steady_neighbour(kind), pod.steady_neighbour("private", held_mib=24):
         pod.shell(f"{pod.in_pod} {pod.workload} {kind} crowd {pod.cgroup} && rm -f {SHM}/crowd-*")
         causes, row = pod.wait(pod.submit(f"{kind} leak {2 * POD_MIB}"))
         assert causes == ["out_of_memory"] and "had reserved none" in row["reason"], (kind, causes, row["reason"])
         assert POD_MIB / 2 < row["peak_memory_bytes"] / MIB < POD_MIB, (kind, row["peak_memory_bytes"] / MIB)
-        pod.shell(f"rm -f {SHM}/leak-*")
+    pod.shell(f"rm -f {SHM}/*")
 
 
 def check_job_that_fits(pod: Pod) -> None:
@@ -118,7 +117,9 @@ def check_limit(pod: Pod, kind: str) -> None:
     flags = f"--memory={LIMIT_MIB}M"
     with pod.steady_neighbour(kind, flags):
         causes, row = pod.wait(pod.submit(f"{kind} leak {LIMIT_MIB + 20}", flags))
-        assert causes == ["out_of_memory"] and f"more than {LIMIT_MIB}MiB" in row["reason"], (kind, causes, row["reason"])
+        assert causes == ["out_of_memory"], (kind, causes, row["reason"])
+        assert f"more than {LIMIT_MIB}MiB" in row["reason"], (kind, row["reason"])
+    pod.shell(f"rm -f {SHM}/*")
 
 
 def check_files_of_others(pod: Pod) -> None:

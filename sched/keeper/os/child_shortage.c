@@ -24,6 +24,7 @@
 #define MEASURE_WAIT_US UINT64_C(100000)
 #define STEP_DIVISOR    4u /* of the free memory; a step is at least the margin */
 #define RETRY_DIVISOR   8u /* of the margin; after such a loss, the keeper decides again */
+#define LOW_MARGINS     4u
 #define NEARLY_DIVISOR  4u
 #define OOM_SCORE_MAX   1000             /* in oom_score_adj, it stands for all memory */
 #define SHORT_JOB_US    UINT64_C(20000)  /* it can leave little, and should not pay for a check */
@@ -226,9 +227,14 @@ static void note_cause(struct children *c, struct memory_headroom headroom)
 
 	evidence_init(&e, c, headroom);
 	e.shortage.held_by_others += headroom.bytes;
-	for (uint32_t i = 0; i < e.count; i++)
-		e.children[i]->explains_shortage =
-			shortage_is_from_job(&e.shortage, e.jobs, e.count, i);
+	for (uint32_t i = 0; i < e.count; i++) {
+		struct child *child = e.children[i];
+
+		/* A dying job seems to hold nothing before its memory is free. */
+		if (!child->explains_shortage || headroom.bytes > headroom.margin)
+			child->explains_shortage =
+				shortage_is_from_job(&e.shortage, e.jobs, e.count, i);
+	}
 	evidence_fini(&e);
 }
 
@@ -328,6 +334,8 @@ void children_check_shortage(struct children *c, uint64_t now_us)
 	const struct memory_headroom headroom = read_headroom(watch);
 	const uint64_t spare = memory_subtract(headroom.bytes, headroom.margin);
 
+	if (headroom.bytes <= LOW_MARGINS * headroom.margin)
+		watch->low_until_us = now_us + 2 * INTERVAL_MAX_US;
 	if (!awaits_memory(c, now_us))
 		handle_headroom(c, headroom, now_us);
 	c->disks.status.is_short_of_memory = watch->is_short;
@@ -361,7 +369,12 @@ static bool was_killed_by_kernel(struct children *c, const struct child *child, 
 	if (has_cgroup ? !resource_limits_oom_killed(&c->controllers, child->tree.cgroup)
 		       : !shows_sigkill(status))
 		return false;
-	if (count_inherited_kills(c, child) == child->earlier_kills)
+	const uint64_t inherited_kills = count_inherited_kills(c, child);
+
+	if (inherited_kills == child->earlier_kills)
+		return false;
+	/* The machine's count includes the kills at the limits of unrelated cgroups. */
+	if (!has_cgroup && inherited_kills == OOM_KILLS_UNKNOWN && now_us >= c->memory.low_until_us)
 		return false;
 	count_kills(&c->memory, now_us);
 	if (has_cgroup)

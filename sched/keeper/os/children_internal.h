@@ -101,6 +101,7 @@ struct memory_watch {
 	uint64_t marked_free[MEMORY_MARK_COUNT];
 	uint64_t measured_free; /* as the jobs were last measured */
 	uint64_t next_decision_us, eviction_us;
+	uint64_t low_until_us;           /* little was free shortly before */
 	bool has_stopped_job;            /* since the latest mark */
 	bool is_short;                   /* and no job is being stopped for that */
 	uint64_t kill_count, counted_us; /* of memory_count_oom_kills() */

@@ -30,7 +30,7 @@ struct member {
 };
 
 struct activity {
-	uint64_t pid_sum, cpu_us, fault_count, resident;
+	uint64_t pid_sum, fault_count, resident;
 };
 
 struct job_memory {
@@ -40,7 +40,7 @@ struct job_memory {
 	uint32_t count;
 	bool has_forks;
 	struct activity activity;
-	uint64_t bytes, shared, measured_us;
+	uint64_t bytes, shared, cpu_us, measured_us;
 	struct {
 		struct activity activity;
 		uint64_t bytes, shared, rested_us;
@@ -201,6 +201,20 @@ static void add_mapping(struct job_memory *m, struct member *member, const char 
 	}
 }
 
+/* Several times as fast as the mappings one by one. Needs Linux 5.3. */
+static bool read_rollup(struct member *member)
+{
+	char *text = procfs_read_protected(member->process.pid, "smaps_rollup");
+	const bool has_share = strstr(text, "\nPss_Anon:") != NULL;
+
+	if (has_share)
+		member->duplicate =
+			difference(find_kib(text, "\nAnonymous:") + find_kib(text, "\nSwap:"),
+				   find_kib(text, "\nPss_Anon:") + find_kib(text, "\nSwapPss:"));
+	free(text);
+	return has_share;
+}
+
 /* A process that the keeper may not inspect keeps what its counters gave. */
 static void walk_member(struct job_memory *m, struct member *member)
 {
@@ -230,7 +244,9 @@ static void walk_members(struct job_memory *m)
 	for (uint32_t i = 0; i < m->count; i++) {
 		struct member *member = &m->members[i];
 
-		if (!member->borrows_memory && (m->has_forks || member->shared > 0))
+		if (member->borrows_memory)
+			continue;
+		if (member->shared > 0 || (m->has_forks && !read_rollup(member)))
 			walk_member(m, member);
 	}
 	/* The share of a process that has exited meanwhile may have been counted again for others. */
@@ -278,6 +294,7 @@ uint64_t job_memory_measure(struct job_memory *m, const struct procfs_snapshot *
 {
 	const uint64_t now_us = clock_now_us();
 	struct activity activity = {0};
+	uint64_t cpu_us = 0;
 	uint32_t count = 0;
 
 	if (m->source->cgroup[0] != '\0') {
@@ -292,13 +309,14 @@ uint64_t job_memory_measure(struct job_memory *m, const struct procfs_snapshot *
 			continue;
 		count++;
 		activity.pid_sum += (uint64_t)process->pid;
-		activity.cpu_us += process->cpu_us;
+		cpu_us += process->cpu_us;
 		activity.fault_count += process->fault_count;
 		activity.resident += process->resident;
 	}
-	if (memcmp(&activity, &m->activity, sizeof(activity)) != 0 ||
+	if (memcmp(&activity, &m->activity, sizeof(activity)) != 0 || cpu_us != m->cpu_us ||
 	    tmpfs_files_bytes(m->files) > 0 || now_us >= m->measured_us + IDLE_MAX_US) {
 		m->activity = activity;
+		m->cpu_us = cpu_us;
 		m->measured_us = now_us;
 		update_members(m, processes, mark, count);
 		tmpfs_files_update(m->files, processes, mark);
