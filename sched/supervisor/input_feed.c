@@ -141,8 +141,10 @@ static bool check_mark(const struct input_feed *feed)
 {
 	if (feed->state != INPUT_MARKED || !is_empty(feed))
 		return true;
-	return report("the job reads standard input, but the `witan run` that sends it has left or "
-		      "cannot be reached; with --stdin, the input is stored with the job");
+	return report(
+		"the job reads standard input, but no more can come: its `witan run` has left, "
+		"cannot be reached, or has given the reason; --stdin stores the input with the "
+		"job");
 }
 
 static void leave_mark(struct input_feed *feed)

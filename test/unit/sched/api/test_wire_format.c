@@ -185,7 +185,8 @@ static void job_status_bytes(void **state)
 static void service_and_calendar_bytes(void **state)
 {
 	struct service_request request = {"s", BYTES("t")};
-	struct service_submit_request submit = {"k", "s", BYTES("\221\243a=b"), 2};
+	struct service_submit_request submit = {
+		.key = "k", .name = "s", .settings = BYTES("\221\243a=b"), .not_before_us = 2};
 	struct buffer calendar;
 
 	(void)state;
