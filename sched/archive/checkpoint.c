@@ -186,11 +186,12 @@ void checkpoint_list_patterns(const char *text, struct buffer *out)
 
 /* Sets the size of its entries. */
 static bool add_state(struct results_writer *writer, const struct checkpoint_plan *plan,
-		      uint64_t *size)
+		      bool is_confined, uint64_t *size)
 {
 	struct uploaded_files none;
 	const struct result_sources sources = {.patterns = buffer_bytes(&plan->patterns),
-					       .uploaded = &none};
+					       .uploaded = &none,
+					       .is_confined = is_confined};
 	struct results_summary summary;
 
 	uploaded_files_init(&none);
@@ -262,7 +263,8 @@ void checkpoint_save(int fd, const char *text, const struct checkpoint_results *
 	struct results_writer *writer = results_writer_open(fd);
 	struct checkpoint_plan plan;
 	uint64_t size = 0;
-	const bool is_packed = parse_plan(text, &plan) && add_state(writer, &plan, &size);
+	const bool is_packed = parse_plan(text, &plan) &&
+			       add_state(writer, &plan, results->sources.is_confined, &size);
 
 	if (is_packed && size == 0) {
 		report("the job left no file for %s", plan.path);
