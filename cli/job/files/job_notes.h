@@ -1,4 +1,4 @@
-/* Files in the user's cache about the jobs that were submitted from here. Failures are silent. */
+/* Files in the user's cache about the jobs and sweeps that were submitted from here. Failures are silent. */
 #pragma once
 
 #include "core/base/bytes.h"

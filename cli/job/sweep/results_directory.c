@@ -353,7 +353,7 @@ void results_directory_record_job(const char *path, struct id job, const char *n
 	if (open_or_create(&d, path) == EXIT_OK && try_to_lock(&d) && !has_visible_files(d.fd)) {
 		d.header = (struct results_header){.job = job,
 						   .origin = start->origin,
-						   .secrets_salt = start->secrets_salt,
+						   .secrets_key_id = start->secrets_key_id,
 						   .settings = start->settings};
 		if (claim(&d, named_by) == EXIT_OK)
 			(void)results_directory_write_index(&d, start->entries);

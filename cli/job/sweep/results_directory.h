@@ -28,7 +28,7 @@ struct results_directory {
 /* What `witan run` knows of its job, for a directory that is new. */
 struct results_start {
 	struct result_origin origin;
-	struct id secrets_salt;
+	struct id secrets_key_id;
 	uint64_t settings;
 	struct bytes entries; /* may be empty */
 };

@@ -30,7 +30,7 @@ CODEC_TABLE(results_header, results_header, FIELD_CUSTOM(is_resumed, index_versi
 	    FIELDS_IF_SET(FIELD_BOOL(has_exact_table), FIELD_U64(origin.command),
 			  FIELD_U64(origin.file_times), FIELD_U64(settings), FIELD_STR(pending_key)),
 	    FIELDS_IF_SET(FIELD_U64(origin.shared)), FIELDS_IF_SET(FIELD_U64(origin.outputs)),
-	    FIELDS_IF_SET(FIELD_U64(origin.secrets), FIELD_ID(secrets_salt)));
+	    FIELDS_IF_SET(FIELD_U64(origin.secrets), FIELD_ID(secrets_key_id)));
 CODEC_TABLE(results_entry, results_entry, FIELD_U32(index), FIELD_STR(name),
 	    FIELD_U32(stored_attempt), FIELD_BOOL(lacks_path), FIELD_BIN(line, RESULTS_INDEX_MAX),
 	    FIELDS_OPTIONAL(FIELD_U32(stdout_name), FIELD_U32(stderr_name),

@@ -23,7 +23,7 @@ struct results_header {
 	struct bytes line;                  /* the table's first */
 	bool has_exact_table;               /* results.jsonl is ours */
 	struct result_origin origin;        /* of the job's elements */
-	struct id secrets_salt;             /* see secrets_hash.h */
+	struct id secrets_key_id;           /* see secrets_hash.h */
 	uint64_t settings;                  /* a hash of all the job's options, or 0 */
 	/* The idempotency key of a submission whose answer has not been recorded, or "". */
 	char pending_key[JOB_KEY_MAX + 1];

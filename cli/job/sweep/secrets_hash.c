@@ -1,29 +1,35 @@
-/* Derives a sweep's hash of its secrets with Argon2id. */
+/* Each results directory has its own key, which is stored like a note about a job. */
 #include "cli/job/sweep/secrets_hash.h"
 
 #include <sodium.h>
+#include <string.h>
 
-#include "cli/base/fail.h"
+#include "cli/job/files/job_notes.h"
 
-/* Stored hashes depend on these. They are libsodium's for interactive use. */
-#define PASSES      2u
-#define MEMORY_SIZE (64u << 20)
+#define KEY_SUFFIX ".key"
+#define KEY_SIZE   crypto_generichash_KEYBYTES
 
-_Static_assert(sizeof(struct id) == crypto_pwhash_argon2id_SALTBYTES, "an id serves as the salt");
-
-int secrets_hash(struct bytes secrets, struct id *salt, uint64_t *out)
+static void load_or_create_key(struct id key_id, uint8_t key[KEY_SIZE])
 {
-	uint8_t tag[crypto_pwhash_argon2id_BYTES_MIN];
+	AUTO_BUFFER stored = BUFFER_INIT(2 * KEY_SIZE);
 
-	*out = 0;
+	if (job_notes_load(key_id, KEY_SUFFIX, &stored) && stored.len == KEY_SIZE)
+		memcpy(key, stored.data, KEY_SIZE);
+	else
+		crypto_generichash_keygen(key);
+	/* Also if it exists, so that it does not expire while it is in use. */
+	job_notes_save(key_id, KEY_SUFFIX, bytes_of(key, KEY_SIZE));
+}
+
+uint64_t secrets_hash(struct bytes secrets, struct id *key_id)
+{
+	uint8_t key[KEY_SIZE], hash[crypto_generichash_BYTES_MIN];
+
 	if (secrets.len == 0)
-		return EXIT_OK;
-	if (id_is_none(*salt))
-		randombytes_buf(salt->b, sizeof(salt->b));
-	if (crypto_pwhash_argon2id(tag, sizeof(tag), (const char *)secrets.data, secrets.len,
-				   salt->b, PASSES, MEMORY_SIZE,
-				   crypto_pwhash_argon2id_ALG_ARGON2ID13) != 0)
-		return fail(EXIT_ERROR, "cannot hash the secrets for --results: out of memory");
-	*out = get_u64(tag) | 1;
-	return EXIT_OK;
+		return 0;
+	if (id_is_none(*key_id))
+		randombytes_buf(key_id->b, sizeof(key_id->b));
+	load_or_create_key(*key_id, key);
+	crypto_generichash(hash, sizeof(hash), secrets.data, secrets.len, key, sizeof(key));
+	return get_u64(hash) | 1;
 }

@@ -302,10 +302,10 @@ int sweep_make_plan(struct sweep *sweep, struct client *c, const struct job_arra
 			sweep->line, submission, &spec, &range,
 			needs_file_times(sweep->directory.entries),
 			known_outputs(&sweep->directory, sweep->start.origin.command), &files);
-	sweep->start.secrets_salt = sweep->directory.header.secrets_salt;
+	sweep->start.secrets_key_id = sweep->directory.header.secrets_key_id;
 	if (code == EXIT_OK)
-		code = secrets_hash(spec.exec_options.secrets, &sweep->start.secrets_salt,
-				    &sweep->start.origin.secrets);
+		sweep->start.origin.secrets =
+			secrets_hash(spec.exec_options.secrets, &sweep->start.secrets_key_id);
 	files.secrets = sweep->start.origin.secrets;
 	sweep->start.origin.shared = files.shared;
 	sweep->start.origin.outputs = files.outputs;
@@ -322,7 +322,7 @@ static void begin_header(struct sweep *sweep)
 	struct results_header *header = &sweep->directory.header;
 
 	header->is_resumed = true;
-	header->secrets_salt = sweep->start.secrets_salt;
+	header->secrets_key_id = sweep->start.secrets_key_id;
 	header->line = buffer_bytes(&sweep->header_line);
 }
 
