@@ -47,7 +47,7 @@ static bool digest(char **argv)
 {
 	const bool rereads = strcmp(argv[1], DIGEST_REREAD_VERB) == 0;
 
-	return enter(argv[2]) && row_digests_answer(argv + 3, rereads);
+	return enter(argv[2]) && row_digests_answer(argv + 4, argv[3], rereads);
 }
 
 static bool prepare(char **argv)
@@ -116,7 +116,7 @@ int main(int argc, char **argv)
 		self_check_exit();
 	if (argc >= 6 && (strcmp(argv[1], "prepare") == 0 || strcmp(argv[1], "reread") == 0))
 		return prepare(argv) ? EXIT_OK : EXIT_ERROR;
-	if (argc >= 3 &&
+	if (argc >= 4 &&
 	    (strcmp(argv[1], DIGEST_VERB) == 0 || strcmp(argv[1], DIGEST_REREAD_VERB) == 0))
 		return digest(argv) ? EXIT_OK : EXIT_ERROR;
 	if (argc >= 4 && strcmp(argv[1], FINGERPRINT_VERB) == 0)

@@ -31,6 +31,8 @@ struct known_files {
 struct walk {
 	crypto_generichash_state hash;
 	bool has_unreadable;
+	struct stat table;   /* zero if there is none */
+	bool is_table_named; /* among the paths of this digest */
 	struct change_detection changes;
 	struct known_files cached, seen;
 	struct upload_index next_cache;
@@ -147,6 +149,21 @@ static struct id digest_file(struct walk *walk, const char *path, const struct s
 	return file.digest;
 }
 
+static bool is_table(const struct walk *walk, const struct stat *st)
+{
+	return st->st_dev == walk->table.st_dev && st->st_ino == walk->table.st_ino;
+}
+
+static bool names_table(const struct walk *walk, char *const *paths)
+{
+	struct stat st;
+
+	for (; *paths; paths++)
+		if (stat(*paths, &st) == 0 && is_table(walk, &st))
+			return true;
+	return false;
+}
+
 /* Directories are left out, because that of the results may be among them. */
 static void add_entry(void *context, const char *path, const char *name, const struct stat *st)
 {
@@ -156,7 +173,8 @@ static void add_entry(void *context, const char *path, const char *name, const s
 		walk->has_unreadable = true;
 		return;
 	}
-	if (!S_ISREG(st->st_mode) && !S_ISLNK(st->st_mode))
+	if ((is_table(walk, st) && !walk->is_table_named) ||
+	    (!S_ISREG(st->st_mode) && !S_ISLNK(st->st_mode)))
 		return;
 	const struct id digest =
 		S_ISREG(st->st_mode) ? digest_file(walk, path, st) : digest_path(path);
@@ -175,6 +193,7 @@ static bool add_digest(struct walk *walk, char *const *paths, struct buffer *ans
 
 	crypto_generichash_init(&walk->hash, NULL, 0, sizeof(digest));
 	walk->has_unreadable = false;
+	walk->is_table_named = names_table(walk, paths);
 	upload_check_init(&check, UINT64_MAX);
 	check.is_quiet = true;
 	const bool ok = !paths[0] || check_upload(paths, &check, add_entry, walk);
@@ -195,7 +214,7 @@ static void walk_fini(struct walk *walk)
 	id_map_fini(&walk->seen.by_key);
 }
 
-bool row_digests_answer(char *const *shared, bool rereads)
+bool row_digests_answer(char *const *shared, const char *table, bool rereads)
 {
 	AUTO_BUFFER answer = BUFFER_INIT(SIZE_MAX);
 	struct walk walk = {0};
@@ -203,6 +222,7 @@ bool row_digests_answer(char *const *shared, bool rereads)
 	char cache[PATH_MAX];
 
 	row_list_receive(&rows);
+	(void)stat(table, &walk.table);
 	change_detection_init(&walk.changes);
 	id_map_init(&walk.cached.by_key, MANIFEST_ENTRIES_MAX);
 	id_map_init(&walk.seen.by_key, MANIFEST_ENTRIES_MAX);

@@ -4,5 +4,7 @@
 
 #include <stdbool.h>
 
-/* Answer the CLI's list of rows (DIGEST_VERB). `shared` is NULL-terminated. Errors are printed. */
-bool row_digests_answer(char *const *shared, bool rereads);
+/* Answer the CLI's list of rows (DIGEST_VERB). The file `table` counts only if a path names it, because
+ * the rows are compared themselves; it may be "".
+ * `shared` is NULL-terminated. Errors are printed. */
+bool row_digests_answer(char *const *shared, const char *table, bool rereads);

@@ -184,28 +184,12 @@ static int build_plan(struct sweep *sweep, struct sweep_request request)
 	return EXIT_OK;
 }
 
-/* The user may have changed nothing but the table, and not expect that to concern the other rows. */
-static void mention_uploaded_table(const struct sweep *sweep, struct origin_coverage coverage)
-{
-	const struct sweep_plan *plan = &sweep->plan;
-	const char *table = sweep->submission->line_file.path;
-	const bool is_table_edited = plan->running[RUN_NEW].count > 0 || plan->removed.count > 0;
-
-	if (table[0] && is_table_edited && coverage.has_shared_uploads &&
-	    plan->kept[ORIGIN_OTHER_SHARED].count > 0)
-		fail(EXIT_OK,
-		     "if %s is in an uploaded directory, it is a shared file; list it in "
-		     ".witanignore unless the jobs read it",
-		     table);
-}
-
 static int decide_plan(struct sweep *sweep, struct sweep_request request)
 {
 	int code = build_plan(sweep, request);
 
 	if (code != EXIT_OK || sweep->plan.undecided_count == 0)
 		return code;
-	mention_uploaded_table(sweep, request.coverage);
 	code = resume_ask(&sweep->plan, sweep->directory.path, &sweep->earlier_rows);
 	return code == EXIT_OK ? build_plan(sweep, request) : code;
 }

@@ -224,13 +224,37 @@ static void list_row(void *context, const struct columns *row)
 	add_to_list(paths, BYTES(""));
 }
 
-static int ask_helper(const struct upload_origin *shared, bool rereads, struct bytes rows,
-		      struct buffer *answer)
+static bool contains(struct bytes text, const char *name)
 {
+	return text.len > 0 && memmem(text.data, text.len, name, strlen(name));
+}
+
+/* The path of the table, unless the command or a variable has its name; else "". Inside an uploaded
+ * directory, such a table is no shared file, so that a corrected row does not concern the others. */
+static const char *find_unread_table(const struct line_file *table, const struct job_spec *spec)
+{
+	const uint32_t step_count = job_spec_is_gang(spec) ? 1 : job_spec_step_count(spec);
+	const char *name = basename(table->path);
+
+	for (uint32_t i = 0; i < step_count; i++)
+		if (contains(job_spec_step(spec, i).command, name))
+			return "";
+	return contains(spec->env, name) ? "" : table->path;
+}
+
+static int ask_helper(const struct upload_origin *shared, const char *unread_table, bool rereads,
+		      struct bytes rows, struct buffer *answer)
+{
+	AUTO_BUFFER arguments = BUFFER_INIT(SIZE_MAX);
+	char absolute[PATH_MAX];
 	struct files_child child;
 
+	if (unread_table[0] && realpath(unread_table, absolute))
+		buffer_must_append(&arguments, bytes_str(absolute));
+	buffer_must_append(&arguments, END_OF_PATH);
+	buffer_must_append(&arguments, buffer_bytes(&shared->paths));
 	if (!files_child_start(&child, rereads ? DIGEST_REREAD_VERB : DIGEST_VERB,
-			       shared->directory, buffer_bytes(&shared->paths), FILES_CHILD_SOCKET))
+			       shared->directory, buffer_bytes(&arguments), FILES_CHILD_SOCKET))
 		return EXIT_ERROR;
 	files_child_send(&child, rows);
 	const bool has_answer = fd_read_all(child.fd, answer);
@@ -239,7 +263,8 @@ static int ask_helper(const struct upload_origin *shared, bool rereads, struct b
 }
 
 static int add_uploads(const struct row_uploads *uploads, const struct line_file *table,
-		       const struct job_array *range, bool rereads, struct sweep_inputs *out)
+		       const struct job_spec *spec, const struct job_array *range, bool rereads,
+		       struct sweep_inputs *out)
 {
 	struct row_paths paths = {.templates = buffer_bytes(&uploads->own),
 				  .list = BUFFER_INIT(PREPARE_ROWS_MAX)};
@@ -249,11 +274,11 @@ static int add_uploads(const struct row_uploads *uploads, const struct line_file
 	if (row_count > 0)
 		visit_rows(table, range, list_row, &paths);
 	const int code =
-		paths.is_full
-			? fail(EXIT_USAGE,
-			       "the upload paths of all rows exceed %u MiB; split the rows",
-			       PREPARE_ROWS_MAX >> 20)
-			: ask_helper(&uploads->shared, rereads, buffer_bytes(&paths.list), &answer);
+		paths.is_full ? fail(EXIT_USAGE,
+				     "the upload paths of all rows exceed %u MiB; split the rows",
+				     PREPARE_ROWS_MAX >> 20)
+			      : ask_helper(&uploads->shared, find_unread_table(table, spec),
+					   rereads, buffer_bytes(&paths.list), &answer);
 
 	buffer_fini(&paths.list);
 	if (code != EXIT_OK)
@@ -286,7 +311,8 @@ int sweep_inputs_read(const struct command_line *line, const struct submission *
 				     .named = BUFFER_INIT(SIZE_MAX),
 				     .file_times = BUFFER_INIT(SIZE_MAX)};
 	if (code == EXIT_OK && uploads.shared.paths.len + uploads.own.len > 0)
-		code = add_uploads(&uploads, table, range, option_is_set(line, "--reread"), out);
+		code = add_uploads(&uploads, table, spec, range, option_is_set(line, "--reread"),
+				   out);
 	if (code == EXIT_OK && needs_file_times)
 		code = row_uploads_fingerprint(&uploads, table, range, &out->file_times);
 	if (code == EXIT_OK)
@@ -340,7 +366,7 @@ uint64_t sweep_inputs_of_rerun(struct id job)
 	AUTO_BUFFER answer = BUFFER_INIT(SIZE_MAX);
 
 	if (job_sources_have_row_uploads(job) || !upload_origin_load(job, &origin) ||
-	    ask_helper(&origin, false, BYTES(""), &answer) != EXIT_OK ||
+	    ask_helper(&origin, "", false, BYTES(""), &answer) != EXIT_OK ||
 	    answer.len != sizeof(uint64_t))
 		return 0;
 	return mix_number(NO_SHARED_FILES, get_u64(answer.data));
