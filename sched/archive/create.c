@@ -217,7 +217,15 @@ static bool add_symlink(struct creator *c, const FTSENT *file, const char *name)
 		return read_failed(c, file->fts_path, errno);
 	c->entry.target[len] = '\0';
 	describe(c, TAR_LINK, name, file->fts_statp);
-	return write_header(c);
+	struct unmatched_patterns *unmatched = c->archive.unmatched;
+
+	/* A link that leads nowhere is saved, but does not count as the output of a download path. */
+	if (unmatched && access(file->fts_path, F_OK) != 0)
+		c->archive.unmatched = NULL;
+	const bool ok = write_header(c);
+
+	c->archive.unmatched = unmatched;
+	return ok;
 }
 
 static bool add_entry(struct creator *c, const FTSENT *file, const char *name)

@@ -202,6 +202,8 @@ class Job:
             raise_if_replaced(losses, name)
             raise_for(losses, ("missing",))  # what is left may be from an earlier step or attempt
             entry = self._find_file(archive, losses, name)
+            # A loss without a path stands for unfinished files, or for those that are only counted.
+            raise_for([loss for loss in losses if not loss["path"] or Path(loss["path"]) == Path(name)], ("unmatched",))
             if files.differs_between_elements(archive, entry):
                 raise WitanError(f"the elements of job {self.id} wrote different versions of {name!r}; fetch() gets "
                                  f"them all, and client.job('{self.id}.INDEX').read() gets one")
