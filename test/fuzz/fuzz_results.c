@@ -64,11 +64,23 @@ static uint32_t merge(struct bytes archive, uint64_t changed_size, size_t step)
 	return crc;
 }
 
+/* As for a name in the record of the files that were kept apart. */
+static void find_suffixes(struct bytes text)
+{
+	char name[PATH_MAX];
+
+	if (!bytes_to_string(bytes_before(text, '\0'), name, sizeof(name)))
+		return;
+	for (size_t start = 0; name[start]; start++)
+		must(start + result_suffix_len(name, start) <= strlen(name));
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	const struct bytes file = bytes_of(data, size);
 	struct results_checker checker;
 
+	find_suffixes(file);
 	must(results_footer_patterns(file).len <= size);
 	if (results_archive_end(file) == 0)
 		return 0;
