@@ -428,8 +428,10 @@ bool destination_replace_kept_apart(struct destination *d)
 			continue;
 		if (moved == 0)
 			memcpy(first_moved, name, apart.len + 1);
-		ok = was_written(d, name, apart.original_len) ? move_to_replaced(d, name, &moved)
-							      : record_kept_apart(d, name);
+		if (!d->is_partial && was_written(d, name, apart.original_len))
+			ok = move_to_replaced(d, name, &moved);
+		else
+			ok = record_kept_apart(d, name);
 	}
 	if (moved > 0)
 		report("moved %" PRIu32

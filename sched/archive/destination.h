@@ -16,6 +16,7 @@ struct destination {
 	uint64_t submitted_us; /* on this machine's clock; 0 if it is unknown */
 	struct bytes patterns; /* what the download may write */
 	bool is_of_failed_job; /* the entries that are being written */
+	bool is_partial;       /* see RESULTS_PARTIAL_MARK */
 	struct pending_syncs unsynced;
 	struct id_map written;    /* a set of digest_name() */
 	struct buffer kept_apart; /* by this download, as in the record of kept_apart.h */
@@ -35,7 +36,8 @@ bool destination_open(struct destination *d, const char *directory, uint64_t sub
 bool destination_write(struct destination *d, struct tar_reader *in, const struct tar_entry *entry,
 		       bool unchanged);
 /* After the last entry: move to `.replaced` what earlier downloads kept apart from the names that this
- * one has written, and update the record of those files. */
+ * one has written, and update the record of those files. A partial download moves nothing, because those
+ * may be the rest of its results. */
 bool destination_replace_kept_apart(struct destination *d);
 /* Whether the CLI has given the download up, and has told the user why. It then sends SIGINT, which
  * is blocked here, before it closes the stream. */

@@ -51,6 +51,10 @@ static bool take_mark(struct destination *download, const char *name)
 {
 	const bool is_failed = strcmp(name, RESULTS_FAILED_MARK) == 0;
 
+	if (strcmp(name, RESULTS_PARTIAL_MARK) == 0) {
+		download->is_partial = true;
+		return true;
+	}
 	if (!is_failed && strcmp(name, RESULTS_SUCCEEDED_MARK) != 0)
 		return false;
 	download->is_of_failed_job = is_failed;

@@ -138,17 +138,21 @@ static bool write_stream(struct downloader *d, struct bytes data)
 	return true;
 }
 
-/* An element's own directory is new, and has no files to protect. */
-static bool mark_outcome(struct downloader *d)
+static bool write_mark(struct downloader *d, const char *mark)
 {
 	uint8_t header[TAR_BLOCK_SIZE];
 
+	tar_header_encode(mark, "", 0, header);
+	return write_stream(d, bytes_of(header, sizeof(header)));
+}
+
+/* An element's own directory is new, and has no files to protect. */
+static bool mark_outcome(struct downloader *d)
+{
 	if (d->series || d->is_failed == d->is_marked_failed)
 		return true;
 	d->is_marked_failed = d->is_failed;
-	tar_header_encode(d->is_failed ? RESULTS_FAILED_MARK : RESULTS_SUCCEEDED_MARK, "", 0,
-			  header);
-	return write_stream(d, bytes_of(header, sizeof(header)));
+	return write_mark(d, d->is_failed ? RESULTS_FAILED_MARK : RESULTS_SUCCEEDED_MARK);
 }
 
 static size_t slot_of(uint64_t offset)
@@ -434,7 +438,7 @@ static void report_loss(void *context, const struct result_loss *loss)
 		 loss->kind == LOSS_KEPT_APART && d->is_array && !d->element ? RESULTS_ADVICE : "");
 	text_sanitize(message, false);
 	report_message(d, message);
-	if (loss->kind == LOSS_UNCHECKED)
+	if (loss->kind == LOSS_UNCHECKED || loss->kind == LOSS_LOST)
 		d->may_lack_versions = true;
 }
 
@@ -535,6 +539,8 @@ static bool finish_unpacking(struct downloader *d)
 {
 	if (!d->has_archives)
 		return true;
+	if (d->released > 0)
+		(void)write_mark(d, RESULTS_PARTIAL_MARK);
 	(void)write_stream(d, results_trailer());
 	if (d->series ? !end_in_series(d, false) : !files_child_finish(&d->unpacker))
 		return false;

@@ -338,10 +338,11 @@ def move_to_replaced(directory: Path, name: PurePosixPath) -> bool:
     return True
 
 
-def replace_kept_apart(archive: tarfile.TarFile, directory: Path) -> list[str]:
+def replace_kept_apart(archive: tarfile.TarFile, directory: Path, is_partial: bool) -> list[str]:
     """Set aside what earlier downloads kept apart from the archive's files, and return those names.
 
     Only the directory's record says which files those are, because a name alone could also be the user's.
+    A partial download moves nothing, because they may be the rest of its results.
     """
     entries = list_entries(archive)
     own = {match[0] for name, entry in entries.items()
@@ -353,7 +354,7 @@ def replace_kept_apart(archive: tarfile.TarFile, directory: Path) -> list[str]:
         match = KEPT_APART_SUFFIX.fullmatch(name)
         if not match or name in own or PurePosixPath(name) in entries:
             continue
-        if PurePosixPath(match[1]) not in entries:
+        if is_partial or PurePosixPath(match[1]) not in entries:
             own.add(name)
         elif move_to_replaced(directory, PurePosixPath(name)):
             moved.append(name)

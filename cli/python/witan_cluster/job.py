@@ -159,17 +159,19 @@ class Job:
         """Copy the results of an ended job into a directory, and return their paths.
 
         If a file is missing, this copies the others, and then raises ApiError.
-        After a complete copy, the cluster need not keep them. If the job has not succeeded, a file that `overwrite`
-        replaces is kept as NAME.local-1.
+        After a complete copy, the cluster need not keep them. If the job has not succeeded, or some elements were
+        fetched earlier, a file that `overwrite` replaces is kept as NAME.local-1.
         """
         with self._results() as (archive, losses, receipt):
             raise_if_replaced(losses)
-            if overwrite and not self._poll(0)["succeeded"]:
+            is_partial = any(loss["kind"] == "released" for loss in losses)
+            if overwrite and (is_partial or not self._poll(0)["succeeded"]):
+                cause = "some elements were fetched earlier" if is_partial else "it did not succeed"
                 files.check_entries(archive, Path(to), overwrite)
                 for path, kept in files.keep_local_versions(archive, Path(to)):
-                    self._warn({"message": f"it did not succeed, so the local version of {path} is now {kept}"})
+                    self._warn({"message": f"{cause}, so the local version of {path} is now {kept}"})
             paths = files.unpack(archive, Path(to), overwrite)
-            if moved := files.replace_kept_apart(archive, Path(to)):
+            if moved := files.replace_kept_apart(archive, Path(to), is_partial):
                 self._warn({"message": f"moved {len(moved)} version(s) that an earlier download kept apart, such as "
                                        f"{moved[0]}, to {files.REPLACED_DIRECTORY}"})
             self._log_earlier(files.list_entries(archive).values())

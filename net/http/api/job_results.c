@@ -103,7 +103,7 @@ static void on_merge_loss(void *context, const struct result_loss *loss)
 {
 	struct results_call *r = context;
 
-	r->must_not_confirm = r->must_not_confirm || loss->kind == LOSS_UNCHECKED;
+	r->must_not_confirm = r->must_not_confirm || loss->kind == LOSS_LOST;
 	add_warning(r, loss);
 }
 

@@ -8,7 +8,7 @@
 
 enum loss_kind {
 	LOSS_MISSING, /* an attempt saved no archive; found by the caller */
-	LOSS_LOST,    /* it saved one, which is gone or damaged; likewise */
+	LOSS_LOST,    /* it saved one, which is gone, damaged or cannot be merged; likewise */
 	LOSS_UNMATCHED, /* a job or element has no file for the pattern `path`, or has failed for its files */
 	LOSS_NOT_RUN,    /* some elements never started */
 	LOSS_RELEASED,   /* the owner has deleted some, or confirmed them and they are gone */

@@ -414,10 +414,9 @@ struct bytes result_merger_pass(struct result_merger *m, struct bytes data)
 		return (struct bytes){0};
 	if (m->scanner.phase == TAR_INVALID && !m->has_foreign_archive) {
 		m->has_foreign_archive = true;
-		report(m, LOSS_UNCHECKED, "",
-		       "an archive is not in the format that witan writes, so files of one name "
-		       "may "
-		       "replace each other");
+		report(m, LOSS_LOST, "",
+		       "an archive is in a format that cannot be merged, so some versions of a "
+		       "file may be missing; fetch each element, or run the job again");
 	}
 	if (m->scanner.phase >= TAR_ENDED) {
 		buffer_must_append(&m->out, buffer_bytes(&m->links));

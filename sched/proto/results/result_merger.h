@@ -13,8 +13,10 @@
  * the job or element of the following entries has succeeded, which is assumed at the start. */
 #define RESULTS_FAILED_MARK    "/failed"
 #define RESULTS_SUCCEEDED_MARK "/succeeded"
+/* This one follows the last archive if others were fetched earlier, perhaps into the same directory. */
+#define RESULTS_PARTIAL_MARK "/partial"
 
-#define MERGE_ERROR_PREFIX     "cannot merge the files of the elements, steps or tasks: "
+#define MERGE_ERROR_PREFIX   "cannot merge the files of the elements, steps or tasks: "
 
 /* What tells an archive from the others of a download. Either may be ORIGIN_NONE. */
 struct result_origin {
@@ -28,7 +30,7 @@ struct result_merger_config {
 	 * suffix in any case. */
 	size_t held_size_max;
 	const char *repeated_name; /* optional: every entry of this name passes unchanged */
-	/* Gets LOSS_KEPT_APART and LOSS_UNCHECKED. */
+	/* Gets LOSS_KEPT_APART, and LOSS_LOST for an archive of another format. */
 	void (*report)(void *context, const struct result_loss *loss);
 	void *context;
 };
