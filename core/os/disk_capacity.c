@@ -103,16 +103,19 @@ static uint64_t read_number(const char *directory, const char *name)
 	return strtoull(text, NULL, 10);
 }
 
-static void apply_qgroup(const char *qgroup, struct disk_capacity *out)
+static void apply_qgroup(const char *qgroup, uint64_t uncommitted, struct disk_capacity *out)
 {
 	const uint64_t max_referenced = read_number(qgroup, "max_referenced");
 	const uint64_t max_exclusive = read_number(qgroup, "max_exclusive");
 
 	if (max_referenced == 0 && max_exclusive == 0)
 		return;
-	apply_quota(&out->bytes, max_referenced, read_number(qgroup, "referenced"));
-	apply_quota(&out->bytes, max_exclusive, read_number(qgroup, "exclusive"));
-	out->pending_bytes = max_u64(out->pending_bytes, read_number(qgroup, "rsv_data"));
+	const uint64_t reserved = read_number(qgroup, "rsv_data");
+	const uint64_t written = min_u64(reserved, uncommitted);
+
+	apply_quota(&out->bytes, max_referenced, read_number(qgroup, "referenced") + written);
+	apply_quota(&out->bytes, max_exclusive, read_number(qgroup, "exclusive") + written);
+	out->pending_bytes = max_u64(out->pending_bytes, reserved);
 }
 
 static void read_btrfs(int fd, struct disk_capacity *out)
@@ -127,12 +130,17 @@ static void read_btrfs(int fd, struct disk_capacity *out)
 	sodium_bin2hex(id, sizeof(id), info.fsid, sizeof(info.fsid));
 	snprintf(directory, sizeof(directory), "/sys/fs/btrfs/%.8s-%.4s-%.4s-%.4s-%.12s", id,
 		 id + 8, id + 12, id + 16, id + 20);
+	/* Extents that have been written belong to their files at once, but statfs() counts them only
+	 * at the next commit. */
+	const uint64_t uncommitted = read_number(directory, "allocation/data/bytes_reserved");
+
+	out->bytes.free -= min_u64(uncommitted, out->bytes.free);
 	out->pending_bytes = read_number(directory, "allocation/data/bytes_may_use");
 	if (ioctl(fd, BTRFS_IOC_INO_LOOKUP, &subvolume) != 0)
 		return;
 	snprintf(qgroup, sizeof(qgroup), "%s/qgroups/0_%llu", directory,
 		 (unsigned long long)subvolume.treeid);
-	apply_qgroup(qgroup, out);
+	apply_qgroup(qgroup, uncommitted, out);
 }
 
 bool disk_capacity_read(int fd, struct disk_capacity *out)
