@@ -284,8 +284,11 @@ static bool apply_rule(struct children *c, enum memory_walk walk, uint64_t now_u
 		return false;
 	evidence_init(&e, c, headroom);
 	find_exposed(&e, c, headroom.limit);
-	const struct shortage_decision decision = shortage_decide(&e.shortage, e.jobs, e.count);
+	struct shortage_decision decision = shortage_decide(&e.shortage, e.jobs, e.count);
 
+	/* A full measurement may show that one job is the cause. */
+	if (decision.action == SHORTAGE_REQUEUE && walk != WALK_ALWAYS)
+		decision.action = SHORTAGE_WAIT;
 	if (decision.action != SHORTAGE_WAIT) {
 		struct child *child = e.children[decision.job];
 

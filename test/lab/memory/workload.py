@@ -75,6 +75,7 @@ def copy_on_write() -> Steps:
             signal.pause()
         os.close(done_end)
         for _ in range(0, len(table), STEP):
+            time.sleep(2 * STEP_S)  # the keeper needs a walk of every process to see this growth
             os.write(order, b".")
             if not os.read(done, 1):
                 os.kill(os.getpid(), signal.SIGKILL)  # as the kernel has done to the child
