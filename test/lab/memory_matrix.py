@@ -104,9 +104,10 @@ def check_job_that_fits(pod: Pod) -> None:
 
 
 def check_kernels_choice(pod: Pod) -> None:
-    """A program that is no job takes all memory, and the kernel prefers the job."""
+    """A program that is no job takes all memory, and the kernel prefers the job's first attempt."""
     gate = f"{pod.folder}/gate-chosen"
-    job = pod.witan(f"submit -- choom -n 1000 -- {pod.workload} private hold {HELD_MIB} {gate}")
+    job = pod.witan("submit -- sh -c '[ $WITAN_ATTEMPT != 1 ] || echo 1000 >/proc/self/oom_score_adj; "
+                    f"exec {pod.workload} private hold {HELD_MIB} {gate}'")
     pod.shell(until(f"{pod.command(f'logs {job}')} 2>/dev/null | grep -q ready"))
     pod.shell(f"{pod.in_pod} {pod.workload} private leak {2 * POD_MIB}; touch {gate}")
     causes, row = pod.wait(job)
