@@ -160,6 +160,7 @@ static struct measured_job describe_job(struct children *c, const struct surveye
 	if (child == NULL)
 		return job;
 	job.holding = &child->holdings[disk][resource];
+	job.runs_once = child->runs_once;
 	if (child->shares_workdir)
 		job.shared_directory = child->attempt.job;
 	job.is_leaving = child->is_packer || child->is_evicted || child->phase == PHASE_ENDING ||

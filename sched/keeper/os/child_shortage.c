@@ -154,7 +154,8 @@ static void evidence_init(struct evidence *e, struct children *c, struct memory_
 		e->jobs[e->count++] = (struct shortage_job){
 			.held = held,
 			.growth = memory_subtract(held, child->marked_memory[mark]),
-			.is_reserved = child->memory_limit != 0};
+			.is_reserved = child->memory_limit != 0,
+			.runs_once = child->runs_once};
 	}
 	/* The jobs' small changes do not explain a shortage that has come about otherwise. */
 	const uint64_t marked_free = c->memory.marked_free[mark];

@@ -165,6 +165,7 @@ static struct child *create_child(const struct spawn_request *spawn)
 	child->uses_image_cache = spawn->uses_image_cache;
 	child->has_limits = resource_limits_requested(spawn);
 	child->memory_limit = spawn->memory;
+	child->runs_once = spawn->runs_once;
 	process_tree_init(&child->tree, spawn);
 	return child;
 }

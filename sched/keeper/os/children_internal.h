@@ -75,6 +75,7 @@ struct child {
 	bool was_killed;                     /* by the keeper */
 	bool is_evicted;                     /* for filling a disk */
 	bool oom_killed, is_short_of_memory; /* as in EVENT_EXITED */
+	bool runs_once;                      /* see struct shortage_job */
 	bool explains_shortage;              /* alone, as memory last fell */
 	bool reports_oom;                    /* see struct launch_result */
 	uint64_t
