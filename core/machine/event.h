@@ -166,6 +166,7 @@ struct event {
 			int32_t pid;
 			enum err err;
 			int32_t errnum;
+			uint64_t err_size;  /* of the job's stderr, which has the failure too */
 			const char *reason; /* a more detailed message, or NULL */
 			/* the system call, its path and error, or NULL */
 			const char *failed_call;

@@ -409,7 +409,7 @@ static bool move_into_place(const struct unpacker *u)
 		snprintf(name, sizeof(name), "%u", i);
 		if (renameat(u->staging_fd, name, fd, name) == 0)
 			continue;
-		if (errno == ENOSPC)
+		if (errno == ENOSPC || errno == EDQUOT)
 			return report_errno("create " INPUTS_DIRECTORY "/", name);
 		return report("cannot create " INPUTS_DIRECTORY "/%s: %s; does the upload have it?",
 			      name, strerror(errno));

@@ -165,6 +165,7 @@ static void record_spawn_failure(struct slot *slot, const struct event *event)
 	slot->result.code =
 		event->spawned.err == ERR_NOT_FOUND ? CODE_NOT_FOUND : CODE_NOT_EXECUTED;
 	slot->result.ended_wall_us = event->wall_us;
+	slot->result.err_size = event->spawned.err_size;
 	slot->result.end_reason = END_REASON_OTHER;
 	slot->result.setup_failed = event->spawned.err == ERR_IO;
 	if (event->spawned.reason != NULL)

@@ -472,6 +472,7 @@ struct launch_result launch_run(struct launch_plan *plan)
 		plan->spawn->launch_order.len > 0
 			? launcher_client_start(plan->launcher_client, plan->launcher_fd, plan)
 			: start_child(plan);
+	struct stat st;
 
 	result.cgroup_cpu_us = cpu_us;
 	launch_plan_close_fds(plan);
@@ -482,7 +483,8 @@ struct launch_result launch_run(struct launch_plan *plan)
 		result.supervisor_status = plan->supervisor_status;
 	} else {
 		status_reader_close(&plan->supervisor_status);
-		output_pump_close(&result.pump);
+		if (output_pump_close(&result.pump) && stat(plan->spawn->stderr_path, &st) == 0)
+			result.err_size = (uint64_t)st.st_size;
 		deadline_notice_close(plan->notice);
 		part_sender_close(plan->parts);
 	}

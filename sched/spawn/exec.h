@@ -42,6 +42,7 @@ struct launch_result {
 	 * refused */
 	enum err err;
 	int32_t errnum;
+	uint64_t err_size;      /* after a failure: of the message in the job's stderr */
 	bool reports_oom;       /* the process takes SLURM_OUT_OF_MEMORY_SIGNAL */
 	bool workdir_missing;   /* the workdir of earlier steps is gone */
 	char reason[128];       /* an explanation, or "" */

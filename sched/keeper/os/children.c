@@ -272,6 +272,7 @@ bool children_next_spawned(struct children *c, struct event *out)
 	out->spawned.pid = result->pid;
 	out->spawned.err = result->err;
 	out->spawned.errnum = result->errnum;
+	out->spawned.err_size = result->err_size;
 	out->spawned.reason = result->reason[0] ? result->reason : NULL;
 	out->spawned.workdir_missing = result->workdir_missing;
 	out->spawned.failed_call = result->error.text[0] ? result->error.text : NULL;
