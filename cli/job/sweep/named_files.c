@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "cli/base/files.h"
+#include "cli/job/sweep/upload_links.h"
 #include "core/base/bytes_ops.h"
 #include "core/base/text.h"
 #include "sched/job/arrays/table_command.h"
@@ -81,6 +82,8 @@ static void add_word(struct named_files *files, struct bytes start, struct bytes
 
 	if (may_be_in_place)
 		buffer_must_append(&files->words, bytes_of(path, strlen(path) + 1));
+	else if (files->uploads)
+		buffer_must_append(&files->later_words, bytes_of(path, strlen(path) + 1));
 }
 
 static size_t word_length(struct bytes text)
@@ -201,14 +204,17 @@ static struct bytes find_search_path(const struct job_spec *spec)
 }
 
 void named_files_init(struct named_files *files, const struct job_spec *spec,
-		      struct columns *columns, uint64_t outputs)
+		      const struct upload_origin *uploads, struct columns *columns,
+		      uint64_t outputs)
 {
 	const uint32_t step_count = job_spec_is_gang(spec) ? 1 : job_spec_step_count(spec);
 	const uint32_t value_count = columns->count;
 	struct unpack u;
 
 	*files = (struct named_files){.spec = spec,
+				      .uploads = uploads,
 				      .words = BUFFER_INIT(SIZE_MAX),
+				      .later_words = BUFFER_INIT(SIZE_MAX),
 				      .directory = find_directory(spec),
 				      .search_path = find_search_path(spec),
 				      .outputs = outputs};
@@ -228,6 +234,8 @@ void named_files_init(struct named_files *files, const struct job_spec *spec,
 		add_word(files, BYTES(""), bytes_str(word), columns);
 	}
 	add_variables(files, columns);
+	buffer_must_append(&files->words, buffer_bytes(&files->later_words));
+	buffer_fini(&files->later_words);
 }
 
 void named_files_fini(struct named_files *files)
@@ -293,6 +301,8 @@ static bool find_file(const struct named_files *files, struct bytes word, const 
 		if (file_is_regular(out))
 			return true;
 	}
+	if (files->uploads && !has_image && upload_links_lead_out(files->uploads, name, out))
+		return true;
 	return !has_image && !columns_appear_in(row, word) &&
 	       find_program(files->search_path, name, out);
 }

@@ -156,8 +156,8 @@ static void add_named_by_row(void *context, const struct columns *row)
 }
 
 static void add_named_files(const struct line_file *table, const struct job_spec *spec,
-			    const struct job_array *range, const uint64_t *known_outputs,
-			    struct sweep_inputs *out)
+			    const struct upload_origin *uploads, const struct job_array *range,
+			    const uint64_t *known_outputs, struct sweep_inputs *out)
 {
 	struct named_files files;
 	struct named_by_rows named = {.files = &files, .hashes = &out->named};
@@ -165,7 +165,7 @@ static void add_named_files(const struct line_file *table, const struct job_spec
 	struct columns columns;
 
 	sweep_read_columns(table, &columns);
-	named_files_init(&files, spec, &columns, known_outputs ? *known_outputs : 0);
+	named_files_init(&files, spec, uploads, &columns, known_outputs ? *known_outputs : 0);
 	named_files_visit(&files, &columns, false, mix_file, &out->shared);
 	if (table->lines.count > 0)
 		visit_rows(table, range, add_named_by_row, &named);
@@ -180,12 +180,12 @@ static void add_named_files(const struct line_file *table, const struct job_spec
 }
 
 static void add_files_in_place(const struct line_file *table, const struct job_spec *spec,
-			       const struct job_array *range, const uint64_t *known_outputs,
-			       struct sweep_inputs *out)
+			       const struct upload_origin *uploads, const struct job_array *range,
+			       const uint64_t *known_outputs, struct sweep_inputs *out)
 {
 	struct columns columns;
 
-	add_named_files(table, spec, range, known_outputs, out);
+	add_named_files(table, spec, uploads, range, known_outputs, out);
 	if (spec->exec_options.image.mounts.len > 0)
 		out->shared = mix(out->shared, spec->exec_options.image.mounts);
 	columns_read(buffer_bytes(&table->columns), &columns);
@@ -310,13 +310,16 @@ int sweep_inputs_read(const struct command_line *line, const struct submission *
 				     .own = BUFFER_INIT(SIZE_MAX),
 				     .named = BUFFER_INIT(SIZE_MAX),
 				     .file_times = BUFFER_INIT(SIZE_MAX)};
-	if (code == EXIT_OK && uploads.shared.paths.len + uploads.own.len > 0)
+	const bool has_uploads = uploads.shared.paths.len + uploads.own.len > 0;
+
+	if (code == EXIT_OK && has_uploads)
 		code = add_uploads(&uploads, table, spec, range, option_is_set(line, "--reread"),
 				   out);
 	if (code == EXIT_OK && needs_file_times)
 		code = row_uploads_fingerprint(&uploads, table, range, &out->file_times);
 	if (code == EXIT_OK)
-		add_files_in_place(table, spec, range, known_outputs, out);
+		add_files_in_place(table, spec, has_uploads ? &uploads.shared : NULL, range,
+				   known_outputs, out);
 	return code;
 }
 
