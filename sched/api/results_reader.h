@@ -40,8 +40,10 @@ struct results_reader {
 };
 
 #define RESULTS_NOT_SAVED                                                                          \
-	"the job was ended before it could save its files, or they have been removed; "            \
-	"`witan job show` says if they stay unpacked on its worker"
+	"the job failed or was ended before it could save its files; `witan job show` says if "    \
+	"they "                                                                                    \
+	"stay unpacked on its worker"
+#define RESULTS_NOT_FOUND "its files have been removed, or " RESULTS_NOT_SAVED
 
 void results_reader_init(struct results_reader *reader, const struct result_source *source,
 			 bool changed_only);
@@ -114,6 +116,12 @@ static inline bool results_reader_may_have_saved(const struct results_reader *re
 {
 	return reader->source.succeeded || reader->source.may_have_saved ||
 	       reader->damaged_count > 0;
+}
+
+/* Why results_reader_take() has found no archive. */
+static inline const char *results_reader_absence(const struct results_reader *reader)
+{
+	return results_reader_may_have_saved(reader) ? RESULTS_NOT_FOUND : RESULTS_NOT_SAVED;
 }
 
 /* Whether an unreachable worker is not worth waiting for: a removed one, or that of a lost attempt,

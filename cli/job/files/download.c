@@ -297,7 +297,7 @@ static int read_archive(struct downloader *d, struct results_reader *reader)
 			return code;
 		if (results_reader_take(reader, body, &entries) != OK) {
 			d->was_not_found = true;
-			return client_fail(d->c, EXIT_ERROR, RESULTS_NOT_SAVED);
+			return client_fail(d->c, EXIT_ERROR, results_reader_absence(reader));
 		}
 		if (reader->damaged_count > 0) { /* the window came from the same copy */
 			forget_reads(d);

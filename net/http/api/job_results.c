@@ -308,7 +308,7 @@ static void on_chunk(struct api_call *call, struct bytes body)
 	struct bytes entries;
 
 	if (results_reader_take(&r->reader, body, &entries) != OK) {
-		fail_source(call, BYTES(RESULTS_NOT_SAVED), false);
+		fail_source(call, bytes_str(results_reader_absence(&r->reader)), false);
 		return;
 	}
 	const bool has_entries = r->reader.offset > offset;
@@ -473,7 +473,7 @@ static void continue_stream(struct exchange *x)
 	} else if (r->first_lost.s[0]) {
 		api_fail(call, r->first_lost_status, NULL, "%s", r->first_lost.s);
 	} else {
-		api_fail(call, 404, NULL, RESULTS_NOT_SAVED);
+		api_fail(call, 404, NULL, RESULTS_NOT_FOUND);
 	}
 }
 
