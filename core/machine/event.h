@@ -187,8 +187,9 @@ struct event {
 			bool is_short_of_memory;  /* it was killed because the worker's ran out */
 			bool setup_failed;        /* see START_FAULT_SETUP */
 			bool has_timed_out;       /* see COMMAND_TIMED_OUT */
-			uint64_t missing_outputs; /* with the next: a struct output_gaps */
-			bool has_incomplete_outputs;
+			uint64_t missing_outputs; /* with the next three: a struct output_gaps */
+			uint64_t unwritten_outputs;
+			bool has_incomplete_outputs, has_measured_outputs;
 			bool awaits_packer; /* an EVENT_SPAWNED for its slot follows */
 			/* Where its result files stay, because they could not be packed; or NULL. */
 			const char *unpacked_directory;

@@ -20,6 +20,7 @@
 #include "sched/archive/tree_extract.h"
 #include "sched/archive/verified_file.h"
 #include "sched/image/upload_overlay.h"
+#include "sched/os/supervisor_status.h"
 #include "sched/proto/exec/reserved_variables.h"
 #include "sched/proto/files/job_inputs.h"
 #include "sched/report/disk_room.h"
@@ -36,7 +37,8 @@ struct submitted_files {
 	struct verified_file *archive; /* the upload, unless it is a tree; opened on first use */
 	struct verified_file *input;
 	struct earlier_results earlier;
-	struct rewrites *rewrites; /* NULL unless earlier results could replace submitted files */
+	bool is_lasting; /* see LASTING_VARIABLE */
+	struct write_evidence evidence;
 };
 
 static struct submitted_files submitted; /* a process has one attempt */
@@ -47,8 +49,9 @@ static void find_submitted_files(struct submitted_files *files, const struct fil
 	files->plan = plan;
 	files->has_upload = plan->upload_id.size > 0;
 	files->is_tree = plan->upload_id.parts_size > 0;
+	files->is_lasting = getenv(LASTING_VARIABLE) != NULL;
 	/* The results may go to that very directory, where a directory cannot replace the link. */
-	files->link_copies = getenv(LASTING_VARIABLE) ? COPY_LINKED_FILES : COPY_LINKED_TREES;
+	files->link_copies = files->is_lasting ? COPY_LINKED_FILES : COPY_LINKED_TREES;
 	unsetenv(LASTING_VARIABLE);
 }
 
@@ -158,7 +161,7 @@ static bool compare_files(struct submitted_files *files, struct bytes patterns,
 
 	if (ok && files->plan->inputs && job_inputs_may_match(patterns))
 		ok = inputs_compare(FILES_BUNDLE_FD, files->plan->inputs, patterns, out);
-	rewrites_mark(files->rewrites, out);
+	rewrites_mark(files->evidence.rewrites, out);
 	return ok;
 }
 
@@ -169,9 +172,15 @@ static bool write_results(struct submitted_files *files, struct earlier_results 
 	struct results_writer *writer = results_writer_open(FILES_RESULTS_FD);
 	struct uploaded_files uploaded;
 	const struct bytes required = files->plan->required;
-	const struct result_sources sources = {patterns, &uploaded,
-					       earlier,  files->link_copies,
-					       required, files->image->reference != NULL};
+	const struct result_sources sources = {.patterns = patterns,
+					       .uploaded = &uploaded,
+					       .earlier = earlier,
+					       .link_copies = files->link_copies,
+					       .required = required,
+					       .is_confined = files->image->reference != NULL,
+					       .evidence = files->evidence,
+					       .has_unfinished_files = gaps->is_incomplete,
+					       .notes_gaps = !supervisor_status_is_attached()};
 	/* A reader takes an empty list for a damaged one. */
 	const struct bytes footer_patterns = required.len > 0 ? required : BYTES(".\n");
 	struct results_summary summary;
@@ -181,7 +190,6 @@ static bool write_results(struct submitted_files *files, struct earlier_results 
 	bool ok = create_results(writer, &sources, &summary);
 
 	*complete = !summary.has_unreadable;
-	*gaps = summary.gaps;
 	if (!is_compared) /* no reason to discard the job's work */
 		*complete = report(
 			"the results are saved, but may include files that the job did not change");
@@ -189,9 +197,34 @@ static bool write_results(struct submitted_files *files, struct earlier_results 
 		ok = report("cannot save the result files: %s", strerror(errno));
 	uploaded_files_fini(&uploaded);
 	results_writer_close(writer);
-	if (!ok)
+	if (ok)
+		*gaps = summary.gaps;
+	else
 		(void)!ftruncate(FILES_RESULTS_FD, 0);
 	return ok;
+}
+
+/* Remember what matches the required patterns before the command starts. */
+static void record_old_files(struct submitted_files *files)
+{
+	const struct files_plan *plan = files->plan;
+	const bool is_unpacked = files->has_upload || plan->inputs;
+
+	if (plan->download.len == 0 || (!is_unpacked && !files->is_lasting))
+		return;
+	struct rewrites *rewrites = rewrites_create(files->is_lasting);
+	const bool is_resumed = plan->checkpoint && fcntl(FILES_RESTORE_FD, F_GETFD) >= 0;
+
+	if (files->earlier.file && is_unpacked)
+		rewrites_watch_replaceable(rewrites, &files->earlier, plan->download);
+	for (struct bytes rest = plan->required; rest.len > 0;) {
+		const struct bytes pattern = bytes_split(rest, '\n', &rest);
+
+		if (!bytes_equal(pattern, BYTES("."))) /* it requires no file */
+			list_result_names(pattern, files->link_copies, rewrites_add, rewrites);
+	}
+	files->evidence = (struct write_evidence){
+		.rewrites = rewrites, .counts_changed_files = is_resumed && !files->is_lasting};
 }
 
 /* --- The steps --- */
@@ -215,8 +248,7 @@ static bool prepare(const struct job_plan *job)
 	    !checkpoint_restore(FILES_RESTORE_FD, plan->checkpoint,
 				plan->download.len > 0 ? &submitted.earlier : NULL))
 		return false;
-	if (submitted.earlier.file && (submitted.has_upload || plan->inputs))
-		submitted.rewrites = rewrites_watch(&submitted.earlier, plan->download);
+	record_old_files(&submitted);
 	return true;
 }
 
@@ -237,8 +269,11 @@ static void save_checkpoint(void)
 	const struct files_plan *plan = submitted.plan;
 	struct uploaded_files uploaded;
 	const struct checkpoint_results results = {
-		.sources = {plan->download, &uploaded, submitted.earlier, submitted.link_copies,
-			    plan->required, submitted.image->reference != NULL},
+		.sources = {.patterns = plan->download,
+			    .uploaded = &uploaded,
+			    .earlier = submitted.earlier,
+			    .link_copies = submitted.link_copies,
+			    .is_confined = submitted.image->reference != NULL},
 		.kill_time_us = kill_time_us};
 
 	uploaded_files_init(&uploaded);
@@ -320,6 +355,8 @@ static bool resume(const struct job_plan *job)
 
 	submitted.image = &job->image;
 	find_submitted_files(&submitted, plan);
+	submitted.evidence = (struct write_evidence){.missed_command = true,
+						     .counts_changed_files = !submitted.is_lasting};
 	if (plan->checkpoint &&
 	    !checkpoint_find_results(FILES_RESTORE_FD, plan->checkpoint, &submitted.earlier))
 		report("the results are saved without the files of earlier attempts");

@@ -21,6 +21,7 @@
 #include "sched/archive/upload_check.h"
 #include "sched/proto/files/job_inputs.h"
 #include "sched/proto/files/path_pattern.h"
+#include "sched/proto/results/gaps_note.h"
 #include "sched/report/report.h"
 
 #define BLOCK_BYTES (64 << 10)
@@ -217,14 +218,14 @@ static bool add_symlink(struct creator *c, const FTSENT *file, const char *name)
 		return read_failed(c, file->fts_path, errno);
 	c->entry.target[len] = '\0';
 	describe(c, TAR_LINK, name, file->fts_statp);
-	struct unmatched_patterns *unmatched = c->archive.unmatched;
+	struct output_check *check = c->archive.check;
 
 	/* A link that leads nowhere is saved, but does not count as the output of a download path. */
-	if (unmatched && access(file->fts_path, F_OK) != 0)
-		c->archive.unmatched = NULL;
+	if (check && access(file->fts_path, F_OK) != 0)
+		c->archive.check = NULL;
 	const bool ok = write_header(c);
 
-	c->archive.unmatched = unmatched;
+	c->archive.check = check;
 	return ok;
 }
 
@@ -328,7 +329,7 @@ static bool visit(struct creator *c, const FTSENT *file, const char *name)
 		return true;
 	}
 	if (c->name_visitor) {
-		if ((kind == FTS_F || kind == FTS_SL || kind == FTS_SLNONE) &&
+		if ((kind == FTS_F || kind == FTS_D || kind == FTS_SL || kind == FTS_SLNONE) &&
 		    (!c->filter || download_pattern_matches(c->filter, name)))
 			c->name_visitor(c->context, name);
 		return true;
@@ -715,27 +716,31 @@ static bool add_changed_results(struct creator *c, const struct result_sources *
 bool create_results(struct results_writer *writer, const struct result_sources *sources,
 		    struct results_summary *out)
 {
-	struct unmatched_patterns unmatched;
+	uint8_t note[GAPS_NOTE_SIZE];
+	struct output_check check;
 	struct creator c;
 
 	*out = (struct results_summary){0};
-	unmatched_patterns_init(&unmatched, sources->required);
+	output_check_init(&check, sources->required, sources->evidence);
 	creator_init(&c, (struct tar_writer){.write = results_writer_append,
 					     .context = writer,
-					     .unmatched = &unmatched});
+					     .check = &check});
 	bool ok = add_changed_results(&c, sources);
 
 	if (ok) {
 		out->changed_size = c.archive.position;
 		c.adds_unchanged = true;
+		check.is_at_unchanged = true;
 		ok = c.uploaded->count == 0 || add_results(&c, sources->patterns);
 	}
-	ok = creator_finish(&c, ok);
 	out->has_unreadable = c.incomplete;
-	out->gaps.missing = unmatched_patterns_bits(&unmatched);
-	out->gaps.is_incomplete = c.has_changing_file || sources->earlier.is_incomplete;
-	unmatched_patterns_fini(&unmatched);
-	return ok;
+	out->gaps = output_check_gaps(&check);
+	out->gaps.is_incomplete = sources->has_unfinished_files || c.has_changing_file ||
+				  sources->earlier.is_incomplete;
+	if (sources->notes_gaps)
+		c.archive.end_note = gaps_note_encode(out->gaps, note);
+	output_check_fini(&check);
+	return creator_finish(&c, ok);
 }
 
 bool create_changed_results(struct results_writer *writer, const struct result_sources *sources,
@@ -768,10 +773,11 @@ void list_packed_results(struct bytes patterns, enum link_copies link_copies,
 		(void)add_matches(&c, bytes_split(patterns, '\n', &patterns));
 }
 
-void list_result_names(struct bytes patterns, void (*visitor)(void *context, const char *name),
-		       void *context)
+void list_result_names(struct bytes patterns, enum link_copies link_copies,
+		       void (*visitor)(void *context, const char *name), void *context)
 {
-	struct creator c = {.name_visitor = visitor, .context = context};
+	struct creator c = {
+		.name_visitor = visitor, .link_copies = link_copies, .context = context};
 
 	while (patterns.len > 0)
 		(void)add_matches(&c, bytes_split(patterns, '\n', &patterns));

@@ -6,6 +6,7 @@
 
 #include "core/base/bytes.h"
 #include "sched/archive/earlier_results.h"
+#include "sched/archive/output_check.h"
 #include "sched/archive/results_writer.h"
 #include "sched/archive/upload_check.h"
 #include "sched/archive/uploaded.h"
@@ -35,6 +36,9 @@ struct result_sources {
 	struct bytes required; /* the patterns that are not optional */
 	/* The command saw other files outside the job's directory, as in a container. */
 	bool is_confined;
+	struct write_evidence evidence;
+	bool has_unfinished_files; /* a writer was killed, or is still running */
+	bool notes_gaps;           /* UPGRADE_FROM(0.6.0): delete this; see gaps_note.h. */
 };
 
 struct results_summary {
@@ -55,6 +59,6 @@ void list_results(struct bytes patterns, void (*visitor)(void *context, const st
 /* Likewise, but with only the targets of those links that are copied. */
 void list_packed_results(struct bytes patterns, enum link_copies link_copies,
 			 void (*visitor)(void *context, const struct stat *st), void *context);
-/* The same for the names of files and symbolic links. */
-void list_result_names(struct bytes patterns, void (*visitor)(void *context, const char *name),
-		       void *context);
+/* The same for the names of files, directories and symbolic links. */
+void list_result_names(struct bytes patterns, enum link_copies link_copies,
+		       void (*visitor)(void *context, const char *name), void *context);

@@ -1,6 +1,8 @@
-/* Notices that a resumed job writes a file again as it was uploaded, which must then replace an earlier
- * attempt's version. Content and mtime cannot tell after `cp -p`, and chmod and ln change the ctime
- * too, so the files are watched. */
+/* Tells which of the files that exist before a command starts are written by it.
+ *
+ * A new size or mtime shows most writes. Neither changes after `cp -p` or within one tick of the file
+ * system's clock, and chmod and ln change the ctime too, so the files are also watched. Times are only
+ * compared with earlier times of the same file. */
 #pragma once
 
 #include "sched/archive/earlier_results.h"
@@ -8,7 +10,21 @@
 
 struct rewrites;
 
-/* Before the command starts: watch the files that an earlier result would replace. */
-struct rewrites *rewrites_watch(const struct earlier_results *earlier, struct bytes patterns);
-/* Mark those that were written or replaced since as changed. Accepts NULL. */
+/* `is_remote`: other machines may write to the directory. */
+struct rewrites *rewrites_create(bool is_remote);
+
+/* Call these two before the command starts, in this order. */
+
+/* Watch the files that an earlier attempt's result would replace. */
+void rewrites_watch_replaceable(struct rewrites *rewrites, const struct earlier_results *earlier,
+				struct bytes patterns);
+/* Record a file, link or directory. `rewrites` is a struct rewrites. */
+void rewrites_add(void *rewrites, const char *name);
+
+/* These two accept NULL. */
+
+/* Mark the replaceable files that were written or replaced as changed, even if they are as uploaded. */
 void rewrites_mark(const struct rewrites *rewrites, struct uploaded_files *uploaded);
+/* Whether the name was recorded, and was neither written nor replaced since. A directory is old until
+ * it is replaced, whatever happens to its entries. */
+bool rewrites_is_old(const struct rewrites *rewrites, const char *name);

@@ -66,8 +66,8 @@ bool tar_writer_begin_entry(struct tar_writer *w, struct tar_entry *entry,
 	entry->stored_size = entry->is_sparse ? encode_ranges(ranges, &list) : entry->size;
 	entry->stored_size += tar_padded_size(list.len);
 	tar_entry_encode(entry, &headers);
-	if (w->unmatched)
-		unmatched_patterns_remove(w->unmatched, entry->name);
+	if (w->check)
+		output_check_add(w->check, entry);
 	if (!tar_writer_finish_entry(w) || !append(w, buffer_bytes(&headers)))
 		return false;
 	w->entry_end = w->position + tar_padded_size(entry->stored_size);
@@ -89,5 +89,7 @@ bool tar_writer_finish_entry(struct tar_writer *w)
 
 bool tar_writer_finish(struct tar_writer *w)
 {
+	if (w->end_note.len > 0 && pad_until(w, w->entry_end + TAR_BLOCK_SIZE))
+		(void)append(w, w->end_note);
 	return pad_until(w, w->entry_end + 2 * (uint64_t)TAR_BLOCK_SIZE);
 }

@@ -2,7 +2,7 @@
  * callback has reported, every call fails. */
 #pragma once
 
-#include "sched/archive/unmatched_patterns.h"
+#include "sched/archive/output_check.h"
 #include "sched/proto/files/tar_header.h"
 
 /* A part of a sparse file that holds data. */
@@ -20,7 +20,9 @@ struct tar_ranges {
 struct tar_writer {
 	bool (*write)(void *context, struct bytes data);
 	void *context;
-	struct unmatched_patterns *unmatched; /* if set, it is told of each entry */
+	struct output_check *check; /* if set, it is told of each entry */
+	/* UPGRADE_FROM(0.6.0): delete this start of the last block; see gaps_note.h. */
+	struct bytes end_note;
 	uint64_t position;
 	uint64_t entry_end; /* where the current entry's padding ends */
 	bool has_failed;

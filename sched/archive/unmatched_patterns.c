@@ -41,6 +41,14 @@ void unmatched_patterns_fini(struct unmatched_patterns *unmatched)
 	free(unmatched->items);
 }
 
+bool unmatched_patterns_match(const struct unmatched_patterns *unmatched, const char *name)
+{
+	for (uint32_t i = 0; i < unmatched->count; i++)
+		if (download_pattern_matches(unmatched->items[i].text, name))
+			return true;
+	return false;
+}
+
 void unmatched_patterns_remove(struct unmatched_patterns *unmatched, const char *name)
 {
 	uint32_t kept = 0;

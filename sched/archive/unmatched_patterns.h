@@ -12,6 +12,7 @@ struct unmatched_patterns {
 /* `patterns` is a list as in struct job_files. */
 void unmatched_patterns_init(struct unmatched_patterns *unmatched, struct bytes patterns);
 void unmatched_patterns_fini(struct unmatched_patterns *unmatched);
+bool unmatched_patterns_match(const struct unmatched_patterns *unmatched, const char *name);
 /* Remove those that match an entry's name. */
 void unmatched_patterns_remove(struct unmatched_patterns *unmatched, const char *name);
 /* As `missing` in struct output_gaps. */

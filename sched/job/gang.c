@@ -6,6 +6,7 @@
 #include "core/base/bytes_ops.h"
 #include "core/base/must.h"
 #include "core/proto/rpc.h"
+#include "sched/job/output_verdict.h"
 #include "sched/proto/exec/slurm_job.h"
 
 static void store_tasks(struct job *job, const struct parallel_step *tasks,
@@ -28,6 +29,7 @@ void gang_assign(struct job *job, struct parallel_step *tasks, uint64_t stamp_us
 		tasks[rank].rejections = job->rejections;
 		tasks[rank].assigned_us = stamp_us;
 	}
+	output_verdict_start_over(job);
 	store_tasks(job, tasks, buffers);
 }
 
@@ -190,6 +192,7 @@ static void merge_totals(struct job *job, const struct job *view)
 	job->usage = view->usage;
 	job->losses = view->losses;
 	job->shortages = view->shortages;
+	job->writes = view->writes;
 	job->results = view->results;
 	job->rejections = MAX(job->rejections, view->rejections);
 	if (view->step != 0)

@@ -187,6 +187,7 @@ void job_reset_steps(struct job *job, struct buffer *scratch)
 	job->workdir_attempt = 0;
 	job->parallel_steps = (struct bytes){0};
 	job->restart_pending = false;
+	output_verdict_start_over(job);
 	must(job->step < job_spec_step_count(&job->spec));
 }
 
@@ -605,7 +606,7 @@ static bool apply_report(struct job *job, const struct attempt_report *report, u
 	job->err_size = report->err_size;
 	job->out_tail = report->out_tail;
 	job->err_tail = report->err_tail;
-	job->gaps = report->gaps;
+	output_verdict_add_attempt(job, report->gaps, report->code == 0 && report->signal == 0);
 	job->usage.cpu_us += report->usage.cpu_us;
 	job->usage.peak_memory = MAX(job->usage.peak_memory, report->usage.peak_memory);
 	/* Keep the reason: it names the user who cancelled. */

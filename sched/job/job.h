@@ -88,6 +88,9 @@ struct job {
 	uint64_t results_kept_until_us;
 	struct job_results results;
 	struct job_checkpoint checkpoint;
+	/* Of the attempts whose files outlast them; see output_verdict.h. Only `is_measured` and
+	 * `unwritten` are used. */
+	struct output_gaps writes;
 
 	/* Result of the latest attempt. */
 	int32_t exit_code;

@@ -144,6 +144,7 @@ void parallel_merge_step(struct job *job, const struct job *view, uint64_t stamp
 	job->usage = view->usage;
 	job->losses = view->losses;
 	job->shortages = view->shortages;
+	job->writes = view->writes;
 	job->results = view->results;
 	job->step_results = view->step_results;
 	job->workdir_worker = view->workdir_worker;

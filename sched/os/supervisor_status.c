@@ -20,7 +20,9 @@ struct status_page {
 	_Atomic uint8_t is_incomplete;
 	_Atomic uint8_t is_attached;
 	_Atomic uint8_t progress, fault, packing;
-	uint8_t reserved[51];
+	_Atomic uint8_t is_measured;
+	_Atomic uint64_t unwritten;
+	uint8_t reserved[40];
 };
 
 static struct status_page *own_page; /* a process has one attempt */
@@ -52,6 +54,11 @@ void supervisor_status_attach(void)
 	own_page = map_page(SUPERVISOR_STATUS_FD, PROT_READ | PROT_WRITE);
 	if (own_page)
 		own_page->is_attached = true;
+}
+
+bool supervisor_status_is_attached(void)
+{
+	return own_page != NULL;
 }
 
 void supervisor_status_pass_on(void)
@@ -93,6 +100,8 @@ void supervisor_status_set_gaps(struct output_gaps gaps)
 		return;
 	own_page->missing = gaps.missing;
 	own_page->is_incomplete = gaps.is_incomplete;
+	own_page->unwritten = gaps.unwritten;
+	own_page->is_measured = gaps.is_measured;
 }
 
 /* --- The keeper and the launcher --- */
@@ -147,11 +156,14 @@ struct supervisor_status status_reader_read(const struct status_reader *reader, 
 
 	if (!page || !page->is_attached)
 		return end_marks_read(stdout_fd);
-	return (struct supervisor_status){
-		.progress = known_or_zero(page->progress, COMMAND_TIMED_OUT),
-		.fault = known_or_zero(page->fault, START_FAULT_SETUP),
-		.packing = known_or_zero(page->packing, PACKING_DONE),
-		.gaps = {.missing = page->missing, .is_incomplete = page->is_incomplete != 0}};
+	return (struct supervisor_status){.progress =
+						  known_or_zero(page->progress, COMMAND_TIMED_OUT),
+					  .fault = known_or_zero(page->fault, START_FAULT_SETUP),
+					  .packing = known_or_zero(page->packing, PACKING_DONE),
+					  .gaps = {.missing = page->missing,
+						   .is_incomplete = page->is_incomplete != 0,
+						   .is_measured = page->is_measured != 0,
+						   .unwritten = page->unwritten}};
 }
 
 enum packing_state packing_outcome(enum packing_state reported, bool was_packer)

@@ -46,6 +46,8 @@ struct supervisor_status {
 
 /* Call first. A supervisor below a terminal's helper has no descriptor, and reports to nobody. */
 void supervisor_status_attach(void);
+/* UPGRADE_FROM(0.6.0): delete this; see gaps_note.h. */
+bool supervisor_status_is_attached(void);
 /* Let the next program inherit the descriptor, because that is a supervisor too. */
 void supervisor_status_pass_on(void);
 /* These also work in a child that has not called exec. */

@@ -73,12 +73,12 @@ static bool was_killed(struct command_end end)
  * file could be saved. */
 static bool save_results(const struct file_steps *files, bool is_final, bool are_files_whole)
 {
-	struct output_gaps gaps = {0};
+	struct output_gaps gaps = {.is_incomplete = !are_files_whole};
 
 	supervisor_status_set_packing(PACKING_DUE);
 	const enum save_outcome outcome = files->save_results(is_final, &gaps);
 
-	gaps.is_incomplete |= !are_files_whole || outcome != SAVED_ALL;
+	gaps.is_incomplete |= outcome != SAVED_ALL;
 	supervisor_status_set_gaps(gaps);
 	if (outcome != SAVED_NOTHING)
 		supervisor_status_set_packing(PACKING_DONE);

@@ -18,7 +18,7 @@ struct file_steps {
 	void (*allow_deletion)(struct attempt_image *image);
 	result_lister *list_results;
 	void (*save_checkpoint)(void);
-	/* Replaces what an earlier call saved. */
+	/* Replaces what an earlier call saved. `gaps` begins with what the caller knows. */
 	enum save_outcome (*save_results)(bool is_final, struct output_gaps *gaps);
 	/* For a fresh packer, in place of `prepare`. Returns false if the results cannot fit. */
 	bool (*resume)(const struct job_plan *plan);

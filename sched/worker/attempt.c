@@ -6,6 +6,7 @@
 #include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "core/proto/rpc.h"
+#include "sched/proto/results/gaps_note.h"
 #include "sched/worker/internal.h"
 #include "sched/worker/unfetched.h"
 
@@ -433,7 +434,7 @@ static void finish_if_tails_read(struct worker *w, struct spool_entry *entry, st
 
 	must(entry->state == SPOOL_CLOSING);
 	if (entry->out_token != 0 || entry->err_token != 0 || entry->results_token != 0 ||
-	    entry->checkpoint_token != 0)
+	    entry->checkpoint_token != 0 || entry->gaps_token != 0)
 		return;
 	file_faults_check(w, entry);
 	problems_observe_setup(w, entry);
@@ -599,6 +600,19 @@ static void promise_results(struct worker *w, struct spool_entry *entry, struct 
 		   BYTES_ARG(buffer_bytes(&entry->unpacked_directory)));
 }
 
+/* UPGRADE_FROM(0.6.0): delete this and `gaps_token`; see gaps_note.h. */
+static void read_gaps_note(struct worker *w, struct spool_entry *entry, struct bytes header,
+			   struct outbox *outbox)
+{
+	const uint64_t offset = gaps_note_offset(header);
+
+	if (entry->gaps.is_measured || offset == 0)
+		return;
+	entry->gaps_token = ++w->last_token;
+	outbox_read(outbox, spool_path(entry->attempt, RESULTS_FILE).s, offset, GAPS_NOTE_SIZE,
+		    entry->gaps_token);
+}
+
 void attempt_handle_read(struct worker *w, const struct event *event, struct outbox *outbox)
 {
 	for (uint32_t i = w->spool.idle_count; i < w->spool.count; i++) {
@@ -615,8 +629,18 @@ void attempt_handle_read(struct worker *w, const struct event *event, struct out
 			finish_if_tails_read(w, entry, outbox);
 			return;
 		}
+		if (entry->state == SPOOL_CLOSING && entry->gaps_token == event->read.token) {
+			const struct output_gaps noted = gaps_note_decode(event->read.body);
+
+			entry->gaps_token = 0;
+			if (noted.is_measured)
+				entry->gaps = noted;
+			finish_if_tails_read(w, entry, outbox);
+			return;
+		}
 		if (entry->state == SPOOL_CLOSING && entry->results_token == event->read.token) {
 			entry->results_token = 0;
+			read_gaps_note(w, entry, event->read.body, outbox);
 			promised_keep_order(&w->spool, entry, w->wall_us);
 			promise_results(w, entry, event->read.body, outbox);
 			result_checks_send_room(w, outbox);

@@ -551,7 +551,8 @@ CODEC_TABLE(status_file, status_file,
 	    FIELDS_IF_SET(FIELD_ENUM(entry.save_failure, SAVE_FAILURE_COUNT)),
 	    FIELDS_IF(status_needs_reason, FIELD_ENUM(entry.end_reason, END_REASON_LIMIT)),
 	    FIELDS_IF_SET(FIELD_TEXT(unpacked_directory, UNPACKED_PATH_MAX)),
-	    FIELDS_IF_SET(FIELDS_OUTPUT_GAPS(entry.gaps)));
+	    FIELDS_IF_SET(FIELDS_OUTPUT_GAPS(entry.gaps)),
+	    FIELDS_IF_SET(FIELDS_OUTPUT_WRITES(entry.gaps)));
 
 enum err spool_status_encode(const struct spool_entry *entry, struct buffer *out)
 {

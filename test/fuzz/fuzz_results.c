@@ -4,6 +4,7 @@
 #include "core/base/bytes_ops.h"
 #include "core/base/minmax.h"
 #include "core/base/must.h"
+#include "sched/proto/results/gaps_note.h"
 #include "sched/proto/results/result_merger.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
@@ -82,6 +83,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
 	find_suffixes(file);
 	must(results_footer_patterns(file).len <= size);
+	must(gaps_note_offset(file) <= results_archive_end(file));
+	must(gaps_note_decode(file).is_measured || gaps_note_decode(file).missing == 0);
 	if (results_archive_end(file) == 0)
 		return 0;
 	results_checker_init(&checker, results_archive_end(file));

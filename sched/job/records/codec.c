@@ -232,7 +232,8 @@ CODEC_TABLE(job, job,
 			  FIELD_TEXT(results.unpacked.directory, UNPACKED_PATH_MAX),
 			  FIELD_U32(results.unpacked.step),
 			  FIELD_FIXED(results.unpacked.evicted)),
-	    FIELDS_IF_SET(FIELD_U32(shortages.count), FIELD_U32(shortages.lone_count)));
+	    FIELDS_IF_SET(FIELD_U32(shortages.count), FIELD_U32(shortages.lone_count)),
+	    FIELDS_IF_SET(FIELDS_OUTPUT_WRITES(writes)));
 
 static enum err decode_job(struct bytes record, bool trusts_lists, struct job *out)
 {

@@ -454,6 +454,8 @@ static void take_supervisor_status(struct children *c, struct child *child, stru
 	out->exited.has_timed_out = status.progress == COMMAND_TIMED_OUT;
 	out->exited.missing_outputs = status.gaps.missing;
 	out->exited.has_incomplete_outputs = status.gaps.is_incomplete;
+	out->exited.unwritten_outputs = status.gaps.unwritten;
+	out->exited.has_measured_outputs = status.gaps.is_measured;
 	decide_on_files(c, child, status.packing, out);
 }
 

@@ -194,7 +194,8 @@ CODEC_TABLE(exited, keeper_message,
 	    FIELDS_IF_SET(FIELD_STR(exited.label.owner), FIELD_STR(exited.label.name)),
 	    FIELDS_IF_SET(FIELD_BOOL(exited.setup_failed)),
 	    FIELDS_IF_SET(FIELD_TEXT(exited.unpacked_directory, UNPACKED_PATH_MAX)),
-	    FIELDS_IF_SET(FIELDS_OUTPUT_GAPS(exited.gaps)));
+	    FIELDS_IF_SET(FIELDS_OUTPUT_GAPS(exited.gaps)),
+	    FIELDS_IF_SET(FIELDS_OUTPUT_WRITES(exited.gaps)));
 
 /* Returns NULL for an unknown type. */
 static const struct codec_field *find_table(enum keeper_message_type type)

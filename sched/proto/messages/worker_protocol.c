@@ -171,7 +171,8 @@ CODEC_TABLE(attempt_report, attempt_report,
 	    FIELDS_IF_SET(FIELD_ENUM(save_failure, SAVE_FAILURE_COUNT)),
 	    FIELDS_IF(report_needs_reason, FIELD_ENUM(end_reason, END_REASON_LIMIT)),
 	    FIELDS_IF_SET(FIELD_TEXT(unpacked_directory, UNPACKED_PATH_MAX)),
-	    FIELDS_IF_SET(FIELDS_OUTPUT_GAPS(gaps)));
+	    FIELDS_IF_SET(FIELDS_OUTPUT_GAPS(gaps)),
+	    FIELDS_IF_SET(FIELDS_OUTPUT_WRITES(gaps)));
 CODEC_DECODER(attempt_report, attempt_report, derive_end_reason);
 
 enum err attempt_report_encode(const struct attempt_report *report, struct buffer *out)

@@ -1,0 +1,28 @@
+/* Finds the required download patterns that the entries of an archive do not satisfy, while that is
+ * written. */
+#pragma once
+
+#include "sched/archive/unmatched_patterns.h"
+#include "sched/proto/files/tar_header.h"
+#include "sched/proto/results/output_gaps.h"
+
+/* How to tell the job's files from those that were there before it. */
+struct write_evidence {
+	const struct rewrites *rewrites; /* NULL if the job's directory began empty */
+	bool missed_command;             /* this process has not seen the directory before it */
+	/* For the work of a command that `rewrites` has not seen: a file counts unless it is as it was
+	 * uploaded. */
+	bool counts_changed_files;
+};
+
+struct output_check {
+	struct write_evidence evidence;
+	struct unmatched_patterns missing, unwritten;
+	bool is_at_unchanged; /* the entries from now on are as they were uploaded */
+};
+
+void output_check_init(struct output_check *check, struct bytes required,
+		       struct write_evidence evidence);
+void output_check_fini(struct output_check *check);
+void output_check_add(struct output_check *check, const struct tar_entry *entry);
+struct output_gaps output_check_gaps(const struct output_check *check);
