@@ -61,7 +61,8 @@ static void long_reason_keeps_its_advice(void **state)
 	end_attempt(&job, 3, true);
 	assert_false(output_verdict_is_whole(&job, reason));
 	assert_string_equal(
-		reason, "it did not write a-name-that-is-much-too-long-for-t... and 1 more" ADVICE);
+		reason,
+		"it did not write a-name-that-is-much-too-long-for-th... and 1 more" ADVICE);
 }
 
 static void note_has_the_gaps_and_zeros_have_none(void **state)
