@@ -185,17 +185,25 @@ static void count_directories_once(struct measured_job *jobs, uint32_t count)
 }
 
 /* A job has stopped growing if it has taken far less than an equal share of the latest loss. */
-static void write_off_stopped_growth(struct disk_pressure *p, struct measured_job *jobs,
-				     uint32_t count)
+static void write_off_if_stopped(struct disk_pressure *p, struct measured_job *job,
+				 uint32_t job_count)
 {
-	const uint64_t lost = excess(p->previous_free, p->measurement.level.free);
+	struct job_holding *holding = job->holding;
+	const uint64_t earlier_free =
+		holding->is_measured ? holding->checked_free : p->previous_free;
+	const uint64_t lost = excess(earlier_free, p->measurement.level.free);
+	const uint64_t growth = growth_between(holding->checked_size, job->size);
 
-	if (!has_room_to_judge(p, p->previous_free))
-		return;
-	for (struct measured_job *job = jobs; job < jobs + count; job++)
-		if (job->holding != NULL &&
-		    growth_between(job->holding->latest, job->size) < lost / count / NOISE_DIVISOR)
-			write_off(p, job);
+	if (growth < lost / job_count / NOISE_DIVISOR) {
+		/* A small write by others must not clear a job that pauses just before the disk is full. */
+		if (!has_room_to_judge(p, earlier_free) && lost < margin(p) / 2) {
+			holding->checked_free = earlier_free;
+			return;
+		}
+		write_off(p, job);
+	}
+	holding->checked_size = job->size;
+	holding->checked_free = p->level.free;
 }
 
 /* Space that was freed meanwhile, as by evicting a cache, hides a part of what has been taken. */
@@ -281,7 +289,9 @@ struct disk_verdict disk_pressure_end_measurement(struct disk_pressure *p,
 		if (jobs[i].holding != NULL)
 			record_job(&jobs[i]);
 	count_directories_once(jobs, count);
-	write_off_stopped_growth(p, jobs, count);
+	for (uint32_t i = 0; i < count; i++)
+		if (jobs[i].holding != NULL)
+			write_off_if_stopped(p, &jobs[i], count);
 	for (const struct measured_job *job = jobs; job < jobs + count; job++) {
 		growth += job->growth;
 		apparent_growth += excess(job->size.apparent,

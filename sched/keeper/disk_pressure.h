@@ -60,6 +60,9 @@ struct job_size {
 struct job_holding {
 	bool is_measured;
 	struct job_size baseline, latest;
+	/* Its size, and what the disk had free, when it was last found to grow or to have stopped. */
+	struct job_size checked_size;
+	uint64_t checked_free;
 	enum shortage_action due_action; /* for the caller */
 };
 

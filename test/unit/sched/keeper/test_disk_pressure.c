@@ -167,7 +167,7 @@ static void a_job_that_has_stopped_growing_is_safe_from_any_program(void **state
 	struct world w;
 
 	(void)state;
-	for (uint64_t left = 32; left < 1000; left += 7) {
+	for (uint64_t left = 13; left < 1000; left += 7) {
 		for (uint64_t rate = 1; rate <= 1000; rate *= 3) {
 			begin(&w, 1000, 2);
 			job_writes(&w, 0, 1000 - left);
@@ -180,6 +180,20 @@ static void a_job_that_has_stopped_growing_is_safe_from_any_program(void **state
 			expect_actions(&w, SHORTAGE_WAIT, SHORTAGE_WAIT);
 		}
 	}
+}
+
+static void a_job_that_pauses_before_its_last_writes_fails(void **state)
+{
+	struct world w;
+
+	(void)state;
+	begin(&w, 1000, 2);
+	job_writes(&w, 1, 985);
+	pass_seconds(&w, 3);
+	take(&w, 1);
+	pass_seconds(&w, 3);
+	job_fills_disk(&w, 1, 1);
+	expect_actions(&w, SHORTAGE_WAIT, SHORTAGE_FAIL);
 }
 
 static void a_small_job_beside_a_large_one_is_queued_again(void **state)
@@ -373,6 +387,7 @@ int main(void)
 		cmocka_unit_test(a_file_system_without_a_limit_is_never_low),
 		cmocka_unit_test(the_job_that_fills_the_disk_fails_at_any_speed),
 		cmocka_unit_test(a_job_that_has_stopped_growing_is_safe_from_any_program),
+		cmocka_unit_test(a_job_that_pauses_before_its_last_writes_fails),
 		cmocka_unit_test(a_small_job_beside_a_large_one_is_queued_again),
 		cmocka_unit_test(one_loss_stops_one_job),
 		cmocka_unit_test(a_lone_job_may_take_more_than_one_with_neighbours),
