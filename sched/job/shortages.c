@@ -1,6 +1,8 @@
 /* The limits and delays of shortages.h. */
 #include "sched/job/shortages.h"
 
+#include <sys/param.h>
+
 #include "core/base/backoff.h"
 
 #define PROMPT_RESTARTS 2u
@@ -14,8 +16,10 @@ bool job_shortages_allow_restart(struct job_shortages shortages)
 
 uint64_t job_shortages_delay_us(struct job_shortages shortages)
 {
-	if (shortages.count <= PROMPT_RESTARTS)
+	const uint32_t prompt_count = MIN(shortages.count - shortages.lone_count, PROMPT_RESTARTS);
+	const uint32_t delayed_count = shortages.count - prompt_count;
+
+	if (delayed_count == 0)
 		return 0;
-	return backoff_nth(FIRST_DELAY_MS, shortages.count - PROMPT_RESTARTS - 1, DELAY_MAX_MS) *
-	       UINT64_C(1000);
+	return backoff_nth(FIRST_DELAY_MS, delayed_count - 1, DELAY_MAX_MS) * UINT64_C(1000);
 }

@@ -5,8 +5,9 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define SHORTAGES_MAX      20u
-#define LONE_SHORTAGES_MAX 3u /* starting fewer jobs cannot help against these */
+#define SHORTAGES_MAX 20u
+/* Another program has the room. A leak beside a large program looks the same, so these end sooner. */
+#define LONE_SHORTAGES_MAX 10u
 
 struct job_shortages {
 	uint32_t count;
@@ -14,6 +15,6 @@ struct job_shortages {
 };
 
 bool job_shortages_allow_restart(struct job_shortages shortages);
-/* The first restarts only wait for a slot. Later ones wait ever longer, so that a job outlasts a
- * neighbour that holds the room for hours. */
+/* The first restarts beside other jobs only wait for a slot. All others wait ever longer, so that a job
+ * outlasts a neighbour or another program that holds the room for long. */
 uint64_t job_shortages_delay_us(struct job_shortages shortages);

@@ -21,6 +21,7 @@
 #include "core/machine/notification.h"
 #include "core/proto/node_info.h"
 #include "sched/api/workers.h"
+#include "sched/auth/owner.h"
 #include "sched/director/model/allocation.h"
 #include "sched/job/records/worker_reboot.h"
 #include "sched/job/records/worker_record.h"
@@ -105,7 +106,8 @@ struct slot_limit {
 	uint32_t slots; /* 0 if there is no limit */
 	uint32_t step;  /* of the next rise */
 	uint32_t doublings;
-	uint64_t wait_us, rise_us;
+	uint64_t lowered_us, wait_us, rise_us;
+	char owner[OWNER_KEY_MAX + 1]; /* of the stopped job */
 	struct id job; /* the stopped job or its array; id_none once that has ended */
 	bool is_for_array;
 };

@@ -1,6 +1,8 @@
 /* Lowers and raises the limits of slot_limits.h. */
 #include "sched/director/control/workers/slot_limits.h"
 
+#include <stdio.h>
+
 #include "core/base/minmax.h"
 #include "sched/director/control/context.h"
 
@@ -32,10 +34,14 @@ void slot_limits_observe_shortage(struct director *d, struct job_entry *entry)
 	const uint64_t ran_us = d->wall_us - min_u64(entry->assigned_us, d->wall_us);
 	const bool has_risen = limit.step > 1;
 
+	if (neighbours == 0)
+		return; /* another program has the room, so fewer jobs would not help */
 	if (has_risen && limit.doublings < DOUBLINGS_MAX)
 		limit.doublings++;
-	limit.slots = neighbours > 0 ? neighbours : 1;
+	limit.slots = neighbours;
 	limit.step = 1;
+	limit.lowered_us = d->now_us;
+	snprintf(limit.owner, sizeof(limit.owner), "%s", entry->flow->submitter->owner->key);
 	limit.wait_us = min_u64(max_u64(2 * ran_us, WAIT_MIN_US), WAIT_MAX_US);
 	limit.rise_us = d->now_us + min_u64(limit.wait_us << limit.doublings, WAIT_MAX_US);
 	limit.is_for_array = array && array->entry;
@@ -52,11 +58,30 @@ static bool has_ended(const struct director *d, struct id job)
 	return !entry || entry->ended;
 }
 
+static bool has_waiting_job(const struct director *d, const char *owner_key)
+{
+	const struct owner_entry *owner = owner_table_find(&d->jobs.fair_queue.owners, owner_key);
+	const struct submitter *submitter;
+
+	if (!owner)
+		return false;
+	LIST_FOREACH (submitter, &owner->submitters, owner_link) {
+		if (!TAILQ_EMPTY(&submitter->waiting_flows))
+			return true;
+	}
+	return false;
+}
+
 static void review(const struct director *d, struct worker_entry *worker)
 {
 	struct slot_limit limit = worker->slot_limit;
 	const bool load_has_changed = !id_is_none(limit.job) && has_ended(d, limit.job);
 
+	/* The stopped job may need a moment to return to the queue. */
+	if (d->now_us >= limit.lowered_us + WAIT_MIN_US && !has_waiting_job(d, limit.owner)) {
+		worker_entry_set_slot_limit(worker, (struct slot_limit){0});
+		return;
+	}
 	if (!load_has_changed && d->now_us < limit.rise_us)
 		return;
 	limit.slots += limit.step;

@@ -6,7 +6,8 @@
  * first rise waits twice as long again.
  *
  * The load has changed once the stopped job has ended, so that brings the next rise forward. The end of
- * its array removes the limit. Nothing is stored: a new director learns from the next shortage. */
+ * its array removes the limit. It also ends once the job's owner has no job waiting, because it would
+ * then only delay other owners. Nothing is stored: a new director learns from the next shortage. */
 #pragma once
 
 #include <stdint.h>

@@ -79,11 +79,28 @@ static void slots_return_in_time(void **state)
 
 	(void)SUBMIT(ALICE, .name = "neighbour");
 	stop_for_shortage(w, SUBMIT(ALICE, .name = "stopped"));
+	(void)SUBMIT(ALICE, .array = {.first = 1, .last = 16, .step = 1});
 	advance(w, 5 * SECOND);
 	for (size_t i = 0; i < sizeof(expected) / sizeof(*expected); i++) {
 		assert_int_equal(first_worker(w)->slots, expected[i]);
 		advance(w, 10 * SECOND);
 	}
+}
+
+static void slots_return_once_the_owner_has_no_job_waiting(void **state)
+{
+	struct world *w = world_with_workers(state, 1, SLOTS);
+	const struct job_entry *neighbour = SUBMIT(ALICE, .name = "neighbour");
+	const struct job_entry *job = SUBMIT(ALICE, .name = "stopped");
+
+	advance(w, 600 * (uint64_t)SECOND);
+	stop_for_shortage(w, job);
+	advance(w, 60 * SECOND);
+	assert_int_equal(first_worker(w)->slots, 1);
+	report_exit(w, neighbour, 0);
+	advance(w, 2 * SECOND);
+	assert_int_equal(SUBMIT(BOB, .name = "other")->state, JOB_EXECUTING);
+	assert_int_equal(first_worker(w)->slots, SLOTS);
 }
 
 static void limit_holds_for_an_array_and_ends_with_it(void **state)
@@ -140,12 +157,73 @@ static void job_outlasts_hours_beside_a_neighbour_but_not_for_ever(void **state)
 	assert_true(w->now_us - start_us > 9 * HOUR_MS * 1000);
 }
 
-static void job_that_runs_alone_fails_soon(void **state)
+static void lone_job_waits_at_once_and_costs_no_slots(void **state)
 {
 	struct world *w = world_with_workers(state, 1, SLOTS);
+	const struct job_entry *job = SUBMIT(ALICE, .name = "stopped");
+
+	stop_for_shortage(w, job);
+	advance(w, 5 * SECOND);
+	assert_int_equal(job->state, JOB_SCHEDULED);
+	assert_int_equal(first_worker(w)->slots, SLOTS);
+}
+
+static void lone_job_outlasts_an_hour_of_another_program_but_not_for_ever(void **state)
+{
+	struct world *w = world_with_workers(state, 1, SLOTS);
+	const uint64_t start_us = w->now_us;
 
 	assert_int_equal(count_stops_until_failure(w, SUBMIT(ALICE, .name = "stopped")),
 			 LONE_SHORTAGES_MAX);
+	assert_true(w->now_us - start_us > HOUR_MS * 1000);
+}
+
+static void job_that_needs_every_slot_starts_again(void **state)
+{
+	struct world *w = world_with_workers(state, 1, SLOTS);
+	const struct job_entry *job = SUBMIT(ALICE, .nodes = 1, .tasks_per_node = SLOTS);
+
+	stop_for_shortage(w, job->next_step);
+	advance(w, 60 * SECOND);
+	assert_int_equal(record_of(w, job->id).state, JOB_EXECUTING);
+	assert_int_equal(record_of(w, job->id).attempt, 2);
+}
+
+static void job_that_is_stopped_during_a_pull_pulls_again(void **state)
+{
+	struct world *w = empty_world(state);
+
+	w->worker[0].can_hold = EXEC_CAPS_IMAGE;
+	add_worker(w, 0, SLOTS, SLOTS);
+	const struct job_entry *job =
+		SUBMIT(ALICE, .exec_options.image.reference = "registry.test/app:1");
+
+	assert_true(job->resolves_image);
+	stop_for_shortage(w, job);
+	await_start(w, job);
+	assert_true(job->resolves_image);
+	assert_int_equal(record_of(w, job->id).attempt, 2);
+	assert_int_equal(record_of(w, job->id).failed_tries, 0);
+}
+
+static void stop_is_a_plain_failure_below_the_level(void **state)
+{
+	struct world *w = *state = world_open(100);
+	struct past_attempt attempt;
+
+	world_lead(w, 0);
+	add_worker(w, 0, SLOTS, SLOTS);
+	(void)SUBMIT(ALICE, .name = "neighbour");
+	const struct job_entry *job = SUBMIT(ALICE, .name = "stopped");
+
+	stop_for_shortage(w, job);
+	const struct job record = record_of(w, job->id);
+
+	assert_int_equal(record.state, JOB_FAILED);
+	assert_int_equal(record.end_reason, END_REASON_OTHER);
+	assert_int_equal(record.shortages.count, 0);
+	assert_true(attempt_history_last(record.history, &attempt));
+	assert_int_equal(attempt.cause, ATTEMPT_SIGNAL);
 }
 
 static void multi_node_job_restarts_even_if_another_task_fails_first(void **state)
@@ -169,7 +247,12 @@ int main(void)
 		trace_test(limit_holds_for_an_array_and_ends_with_it),
 		trace_test(job_that_must_not_be_repeated_fails_as_the_workers_error),
 		trace_test(job_outlasts_hours_beside_a_neighbour_but_not_for_ever),
-		trace_test(job_that_runs_alone_fails_soon),
+		trace_test(lone_job_waits_at_once_and_costs_no_slots),
+		trace_test(lone_job_outlasts_an_hour_of_another_program_but_not_for_ever),
+		trace_test(slots_return_once_the_owner_has_no_job_waiting),
+		trace_test(job_that_needs_every_slot_starts_again),
+		trace_test(job_that_is_stopped_during_a_pull_pulls_again),
+		trace_test(stop_is_a_plain_failure_below_the_level),
 		trace_test(multi_node_job_restarts_even_if_another_task_fails_first),
 	};
 
