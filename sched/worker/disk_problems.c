@@ -17,6 +17,8 @@ static struct host_disk launcher_disk(const struct worker *w)
 				  .free_bytes = status->launcher_disk.free_bytes,
 				  .total_inodes = status->launcher_disk.total_inodes,
 				  .free_inodes = status->launcher_disk.free_inodes,
+				  .has_byte_quota = status->launcher_disk.has_byte_quota,
+				  .has_inode_quota = status->launcher_disk.has_inode_quota,
 				  .failure = status->launcher_disk.is_read_only ? "is read-only"
 										: NULL};
 }

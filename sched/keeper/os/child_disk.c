@@ -79,6 +79,8 @@ static void describe_disks(struct disk_watch *watch)
 	status->launcher_disk.free_bytes = levels[RESOURCE_BYTES].free;
 	status->launcher_disk.total_inodes = levels[RESOURCE_INODES].total;
 	status->launcher_disk.free_inodes = levels[RESOURCE_INODES].free;
+	status->launcher_disk.has_byte_quota = levels[RESOURCE_BYTES].is_quota;
+	status->launcher_disk.has_inode_quota = levels[RESOURCE_INODES].is_quota;
 }
 
 void children_read_disks(struct children *c)

@@ -29,7 +29,8 @@ CODEC_CHECKED(keeper_status, check_type,
 	      FIELD_U64(launcher_disk.filler.inodes),
 	      FIELD_STR(exposed_file),
 	      FIELD_ID(stuck_job),
-	      FIELDS_IF_SET(FIELD_BOOL(is_short_of_memory)));
+	      FIELDS_IF_SET(FIELD_BOOL(is_short_of_memory), FIELD_BOOL(launcher_disk.has_byte_quota),
+			    FIELD_BOOL(launcher_disk.has_inode_quota)));
 
 static bool fillers_equal(const struct disk_filler *a, const struct disk_filler *b)
 {
@@ -45,6 +46,8 @@ bool keeper_status_equal(const struct keeper_status *a, const struct keeper_stat
 	       a->launcher_disk.total_bytes == b->launcher_disk.total_bytes &&
 	       a->launcher_disk.free_inodes == b->launcher_disk.free_inodes &&
 	       a->launcher_disk.is_read_only == b->launcher_disk.is_read_only &&
+	       a->launcher_disk.has_byte_quota == b->launcher_disk.has_byte_quota &&
+	       a->launcher_disk.has_inode_quota == b->launcher_disk.has_inode_quota &&
 	       fillers_equal(&a->launcher_disk.filler, &b->launcher_disk.filler) &&
 	       strcmp(a->launcher_disk.path, b->launcher_disk.path) == 0 &&
 	       strcmp(a->exposed_file, b->exposed_file) == 0;

@@ -25,6 +25,7 @@ struct keeper_status {
 		char path[CONFIG_PATH_MAX + 1];
 		uint64_t total_bytes, free_bytes, total_inodes, free_inodes;
 		bool is_read_only;
+		bool has_byte_quota, has_inode_quota; /* the numbers are a quota's */
 		struct disk_filler filler;
 	} launcher_disk;
 	/* "SETTING runs PATH", if root would run a file that others can change; otherwise "". */
