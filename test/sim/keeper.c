@@ -13,10 +13,10 @@
 #include "test/sim/file_checks.h"
 #include "test/sim/results.h"
 #include "test/sim/retention_interim.h"
+#include "test/sim/shortages.h"
 #include "test/sim/sim.h"
 #include "test/sim/uploads.h"
 #include "test/sim/usage.h"
-#include "test/sim/shortages.h"
 
 #define HOP_US   60u
 #define BIRTH_US 2000u

@@ -44,9 +44,9 @@
 #include "test/sim/rights.h"
 #include "test/sim/secure.h"
 #include "test/sim/sharing.h"
+#include "test/sim/shortages.h"
 #include "test/sim/sim.h"
 #include "test/sim/uploads.h"
-#include "test/sim/shortages.h"
 
 struct wish {
 	bool mix, scramble;

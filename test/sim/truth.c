@@ -25,9 +25,9 @@
 #include "test/sim/reservations.h"
 #include "test/sim/restarts.h"
 #include "test/sim/scramble.h"
+#include "test/sim/shortages.h"
 #include "test/sim/sim.h"
 #include "test/sim/usage.h"
-#include "test/sim/shortages.h"
 
 #define COMPARE_EVERY 16  /* positions between comparisons of the whole map */
 #define CODE_LOST     137 /* as if SIGKILL had ended it */
