@@ -149,9 +149,11 @@ static void end_attempt(struct job *job, const struct parallel_step *tasks, uint
 		job->worker = id_none;
 		job->worker_boot = 0;
 		job->failed_tries += !restarts;
-		if (!restarts && job_retry_backoff_us(job) > 0) {
+		const bool may_wait = !restarts || job->end_reason == END_REASON_SHORTAGE;
+
+		if (may_wait && job_start_delay_us(job) > 0) {
 			job_transition(job, JOB_SCHEDULED);
-			job->due_us = stamp_us + job_retry_backoff_us(job);
+			job->due_us = stamp_us + job_start_delay_us(job);
 		}
 	}
 }
@@ -191,7 +193,9 @@ static void merge_totals(struct job *job, const struct job *view)
 {
 	job->usage = view->usage;
 	job->losses = view->losses;
-	job->shortages = view->shortages;
+	/* The tasks that are stopped in one attempt count once. */
+	if (job->state != JOB_FAILING || job->end_reason != END_REASON_SHORTAGE)
+		job->shortages = view->shortages;
 	job->writes = view->writes;
 	job->results = view->results;
 	job->rejections = MAX(job->rejections, view->rejections);

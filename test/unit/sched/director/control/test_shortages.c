@@ -239,6 +239,23 @@ static void multi_node_job_restarts_even_if_another_task_fails_first(void **stat
 	assert_int_equal(record_of(w, job->id).attempt, 2);
 }
 
+static void multi_node_job_waits_and_counts_one_stop_for_all_tasks(void **state)
+{
+	struct world *w = world_with_workers(state, 1, SLOTS);
+	const struct job_entry *job = SUBMIT(ALICE, .nodes = 1, .tasks_per_node = 3);
+	const uint32_t attempt = record_of(w, job->id).attempt;
+
+	mute_workers(w);
+	for (uint32_t stops = 1; stops <= 3; stops++) {
+		await_start(w, job);
+		while (worker_jobs_first(first_worker(w)) &&
+		       record_of(w, job->id).attempt < attempt + stops)
+			stop_for_shortage(w, worker_jobs_first(first_worker(w)));
+		assert_int_equal(record_of(w, job->id).shortages.count, stops);
+	}
+	assert_int_equal(record_of(w, job->id).state, JOB_SCHEDULED);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -254,6 +271,7 @@ int main(void)
 		trace_test(job_that_is_stopped_during_a_pull_pulls_again),
 		trace_test(stop_is_a_plain_failure_below_the_level),
 		trace_test(multi_node_job_restarts_even_if_another_task_fails_first),
+		trace_test(multi_node_job_waits_and_counts_one_stop_for_all_tasks),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
