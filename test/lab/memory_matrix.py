@@ -114,6 +114,18 @@ def check_kernels_choice(pod: Pod) -> None:
     assert row["state"] == "done" and len(causes) > 1 and "out_of_memory" not in causes, (causes, row["reason"])
 
 
+def check_earlier_kill(pod: Pod) -> None:
+    """A job outlives a kill by the kernel. The slot's next job fails by itself, after a kill of another program."""
+    leak = f"choom -n 1000 -- {pod.workload} private leak {2 * POD_MIB}"
+    assert pod.wait(pod.witan(f"submit -- sh -c '{leak}; true'"))[0] == ["succeeded"]
+    gate = f"{pod.folder}/gate-next"
+    job = pod.witan(f"submit -- sh -c 'echo ready; until [ -e {gate} ]; do sleep 0.05; done; exit 1'")
+    pod.shell(until(f"{pod.command(f'logs {job}')} 2>/dev/null | grep -q ready"))
+    pod.shell(f"{pod.in_pod} {leak}; touch {gate}")
+    causes, row = pod.wait(job)
+    assert len(causes) == 1 and row["exit_code"] == 1, (causes, row["reason"])
+
+
 def check_limit(pod: Pod, kind: str) -> None:
     flags = f"--memory={LIMIT_MIB}M"
     with pod.steady_neighbour(kind, flags):

@@ -30,6 +30,7 @@ def check_cells(a: Machine, name: str, has_job_cgroups: bool, kills_all: bool) -
         if not kills_all:
             memory_matrix.check_job_that_fits(pod)
             memory_matrix.check_kernels_choice(pod)
+            memory_matrix.check_earlier_kill(pod)
 
 
 def test_with_job_cgroups(a: Machine) -> None:

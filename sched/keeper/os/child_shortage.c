@@ -6,6 +6,7 @@
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -24,7 +25,6 @@
 #define MEASURE_WAIT_US UINT64_C(100000)
 #define STEP_DIVISOR    4u /* of the free memory; a step is at least the margin */
 #define RETRY_DIVISOR   8u /* of the margin; after such a loss, the keeper decides again */
-#define LOW_MARGINS     4u
 #define NEARLY_DIVISOR  4u
 #define OOM_SCORE_MAX   1000             /* in oom_score_adj, it stands for all memory */
 #define SHORT_JOB_US    UINT64_C(20000)  /* it can leave little, and should not pay for a check */
@@ -51,45 +51,46 @@ static void find_cgroups(struct memory_watch *watch, uint64_t now_us)
 	watch->next_scan_us = now_us + RESCAN_US;
 }
 
-static void count_kills(struct memory_watch *watch, uint64_t now_us)
+static void count_kills(struct kill_counter *counter, uint64_t now_us)
 {
-	const uint64_t count = memory_count_oom_kills();
-	const bool is_continuous = now_us < watch->counted_us + 2 * INTERVAL_MAX_US;
+	uint64_t count = memory_count_own_oom_kills(counter->cgroup);
+	const bool is_of_machine = count == OOM_KILLS_UNKNOWN;
+	const bool is_comparable =
+		counter->counted_us != 0 && is_of_machine == counter->is_of_machine;
+	const bool is_continuous = now_us < counter->counted_us + 2 * INTERVAL_MAX_US;
 
-	if (count != watch->kill_count && watch->counted_us != 0)
-		watch->kill_us = is_continuous ? now_us : watch->counted_us;
-	watch->kill_count = count;
-	watch->counted_us = now_us;
+	if (is_of_machine)
+		count = memory_count_oom_kills();
+	if (is_comparable && count > counter->count)
+		counter->kill_us = is_continuous ? now_us : counter->counted_us;
+	counter->count = count;
+	counter->is_of_machine = is_of_machine;
+	counter->counted_us = now_us;
+}
+
+static struct kill_counter *kill_counter_of(struct memory_watch *watch, const struct child *child)
+{
+	return child->tree.supervisor != 0 ? &watch->launcher_kills : &watch->keeper_kills;
 }
 
 /* A job without a memory cgroup of its own stays in that of its parent: the keeper, or witan-launcher. */
-static uint64_t count_inherited_kills(const struct children *c, const struct child *child)
+static void count_inherited_kills(struct children *c, uint64_t now_us)
 {
-	struct outer_cgroups cgroups;
-
-	if (c->memory.slots_have_controller)
-		return OOM_KILLS_UNKNOWN;
-	read_cgroups(&c->memory, child->tree.supervisor, &cgroups);
-	return memory_count_own_oom_kills(&cgroups);
-}
-
-/* This is not done at a job's start, so that short jobs do not pay for it. The count is still that of
- * the start if the kernel has killed nothing on the machine since then. */
-static void note_earlier_kills(struct children *c, uint64_t now_us)
-{
-	struct child *child;
+	const struct child *child;
 
 	LIST_FOREACH (child, &c->running, link) {
-		if (child->has_earlier_kills_count)
-			continue;
-		const uint64_t count = count_inherited_kills(c, child);
+		struct kill_counter *counter = kill_counter_of(&c->memory, child);
+		struct outer_cgroups cgroups;
 
-		child->has_earlier_kills_count = true;
-		if (count == OOM_KILLS_UNKNOWN || count == 0)
-			continue;
-		count_kills(&c->memory, now_us);
-		if (c->memory.kill_us < child->started_us)
-			child->earlier_kills = count;
+		if (now_us >= counter->next_scan_us) {
+			read_cgroups(&c->memory, child->tree.supervisor, &cgroups);
+			if (strcmp(counter->cgroup, cgroups.own) != 0)
+				counter->counted_us = 0;
+			memcpy(counter->cgroup, cgroups.own, sizeof(counter->cgroup));
+			counter->next_scan_us = now_us + RESCAN_US;
+		}
+		if (now_us >= counter->counted_us + INTERVAL_MAX_US / 2 || counter->counted_us == 0)
+			count_kills(counter, now_us);
 	}
 }
 
@@ -331,15 +332,11 @@ void children_check_shortage(struct children *c, uint64_t now_us)
 	if (now_us < children_shortage_due_us(c))
 		return;
 	find_cgroups(watch, now_us);
-	if (now_us >= watch->counted_us + INTERVAL_MAX_US / 2) {
-		count_kills(watch, now_us);
-		note_earlier_kills(c, now_us);
-	}
+	if (!watch->slots_have_controller)
+		count_inherited_kills(c, now_us);
 	const struct memory_headroom headroom = read_headroom(watch);
 	const uint64_t spare = memory_subtract(headroom.bytes, headroom.margin);
 
-	if (headroom.bytes <= LOW_MARGINS * headroom.margin)
-		watch->low_until_us = now_us + 2 * INTERVAL_MAX_US;
 	if (!awaits_memory(c, now_us))
 		handle_headroom(c, headroom, now_us);
 	c->disks.status.is_short_of_memory = watch->is_short;
@@ -362,29 +359,23 @@ static bool shows_sigkill(int status)
 				   : WEXITSTATUS(status) == 128 + SIGKILL;
 }
 
-/* A slot's cgroup also counts the kills of its earlier jobs, and without one only the times can tell. */
+/* Unless the job has a cgroup of its own, only the time of a kill can tell. */
 static bool was_killed_by_kernel(struct children *c, const struct child *child, int status,
 				 uint64_t now_us)
 {
-	const bool has_cgroup = c->memory.slots_have_controller;
+	struct kill_counter *counter = kill_counter_of(&c->memory, child);
 
 	if (status == 0 || child->was_killed)
 		return false;
-	if (has_cgroup ? !resource_limits_oom_killed(&c->controllers, child->tree.cgroup)
-		       : !shows_sigkill(status))
+	if (c->memory.slots_have_controller)
+		return resource_limits_oom_killed(&c->controllers, child->tree.cgroup);
+	if (!shows_sigkill(status))
 		return false;
-	const uint64_t inherited_kills = count_inherited_kills(c, child);
-
-	if (inherited_kills == child->earlier_kills)
+	count_kills(counter, now_us);
+	if (counter->kill_us < child->started_us || now_us >= counter->kill_us + INTERVAL_MAX_US)
 		return false;
 	/* The machine's count includes the kills at the limits of unrelated cgroups. */
-	if (!has_cgroup && inherited_kills == OOM_KILLS_UNKNOWN && now_us >= c->memory.low_until_us)
-		return false;
-	count_kills(&c->memory, now_us);
-	if (has_cgroup)
-		cgroup_mark_stale(child->tree.cgroup);
-	return c->memory.kill_us >= child->started_us &&
-	       (has_cgroup || now_us < c->memory.kill_us + INTERVAL_MAX_US);
+	return !counter->is_of_machine || child->explains_shortage;
 }
 
 void child_find_memory_cause(struct children *c, struct child *child, int status, uint64_t now_us)
@@ -405,9 +396,14 @@ void child_find_memory_cause(struct children *c, struct child *child, int status
 	}
 }
 
+/* The slot's next job must not be charged with this one's shared memory or kills. */
 void child_retire_used_cgroup(const struct children *c, const struct child *child, uint64_t now_us)
 {
-	if (c->memory.slots_have_controller && now_us >= child->started_us + SHORT_JOB_US &&
-	    cgroup_memory_shared(child->tree.cgroup) > 0)
-		cgroup_mark_stale(child->tree.cgroup);
+	const char *cgroup = child->tree.cgroup;
+	const bool is_short = now_us < child->started_us + SHORT_JOB_US;
+
+	if (!c->memory.slots_have_controller || (is_short && !child->is_short_of_memory))
+		return;
+	if (cgroup_memory_shared(cgroup) > 0 || resource_limits_oom_killed(&c->controllers, cgroup))
+		cgroup_mark_stale(cgroup);
 }

@@ -58,8 +58,8 @@ struct child {
 	enum child_phase phase;
 	uint64_t started_us;
 	uint64_t spawned_wall_us; /* by the coarse clock */
-	char private_workdir
-		[KEEPER_TEXT_MAX]; /* "" unless the keeper has made it for this attempt */
+	/* "" unless the keeper has made it for this attempt. */
+	char private_workdir[KEEPER_TEXT_MAX];
 	struct output_pump pump;
 	struct output_watch output;
 	struct deadline_notice *notice; /* may be NULL */
@@ -78,11 +78,8 @@ struct child {
 	bool runs_once;                      /* see struct shortage_job */
 	bool explains_shortage;              /* alone, as memory last fell */
 	bool reports_oom;                    /* see struct launch_result */
-	uint64_t
-		earlier_kills; /* by the OOM killer in the cgroup that it has inherited, or fewer */
-	bool has_earlier_kills_count;
-	uint64_t oom_kill_us;  /* when to kill it for its memory; 0: not due */
-	uint64_t memory_limit; /* bytes; 0: unlimited */
+	uint64_t oom_kill_us;                /* when to kill it for its memory; 0: not due */
+	uint64_t memory_limit;               /* bytes; 0: unlimited */
 	uint64_t marked_memory[MEMORY_MARK_COUNT];
 	uint64_t oom_badness; /* of its worst process, at the last decision */
 	int pending_signal;   /* for descendants outside its process group; 0: none */
@@ -94,6 +91,15 @@ struct child {
 	struct job_holding holdings[JOB_DISK_COUNT][DISK_RESOURCE_COUNT];
 };
 
+/* Follows the kills by the OOM killer in one memory cgroup. */
+struct kill_counter {
+	char cgroup[KEEPER_TEXT_MAX];
+	uint64_t next_scan_us;
+	bool is_of_machine; /* that cgroup has no count that can be read */
+	uint64_t count, counted_us;
+	uint64_t kill_us; /* when the count was last seen to rise */
+};
+
 struct memory_watch {
 	char slots_dir[KEEPER_TEXT_MAX];
 	bool slots_have_controller; /* so a job without a limit has a memory cgroup too */
@@ -102,11 +108,9 @@ struct memory_watch {
 	uint64_t marked_free[MEMORY_MARK_COUNT];
 	uint64_t measured_free; /* as the jobs were last measured */
 	uint64_t next_decision_us, eviction_us;
-	uint64_t low_until_us;           /* little was free shortly before */
-	bool has_stopped_job;            /* since the latest mark */
-	bool is_short;                   /* and no job is being stopped for that */
-	uint64_t kill_count, counted_us; /* of memory_count_oom_kills() */
-	uint64_t kill_us;                /* when that was last seen to rise */
+	bool has_stopped_job; /* since the latest mark */
+	bool is_short;        /* and no job is being stopped for that */
+	struct kill_counter keeper_kills, launcher_kills;
 };
 
 struct disk_watch {

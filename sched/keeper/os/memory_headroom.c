@@ -138,7 +138,12 @@ uint64_t memory_count_oom_kills(void)
 	return count;
 }
 
-uint64_t memory_count_own_oom_kills(const struct outer_cgroups *cgroups)
+/* In version 2, memory.events includes the descendants, which can have limits of their own. */
+uint64_t memory_count_own_oom_kills(const char *cgroup)
 {
-	return cgroup_count_oom_kills(cgroups->own);
+	char text[512];
+
+	if (cgroup[0] != '\0' && cgroup_read(cgroup, "memory.events.local", text, sizeof(text)))
+		return cgroup_find_value(text, "oom_kill", OOM_KILLS_UNKNOWN);
+	return cgroup_count_oom_kills(cgroup);
 }

@@ -43,5 +43,5 @@ struct memory_headroom memory_headroom_read(const struct outer_cgroups *cgroups,
 					    const char *meminfo);
 /* The number of processes that the OOM killer has killed on this machine since its boot. */
 uint64_t memory_count_oom_kills(void);
-/* How many of them were in the `own` cgroup. */
-uint64_t memory_count_own_oom_kills(const struct outer_cgroups *cgroups);
+/* How many of them were in that cgroup itself, or OOM_KILLS_UNKNOWN. */
+uint64_t memory_count_own_oom_kills(const char *cgroup);

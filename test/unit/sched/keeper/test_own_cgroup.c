@@ -30,7 +30,7 @@ static uint64_t kills(const char *proc_cgroup, const char *file, const char *con
 	assert_non_null(out);
 	assert_true(fputs(content, out) >= 0 && fclose(out) == 0);
 	outer_cgroups_find(&cgroups, mounts, proc_cgroup, "");
-	const uint64_t result = memory_count_own_oom_kills(&cgroups);
+	const uint64_t result = memory_count_own_oom_kills(cgroups.own);
 
 	assert_true(tree_remove(AT_FDCWD, mounts));
 	return result;
@@ -45,6 +45,7 @@ static void a_missing_count_is_not_zero(void **state)
 			 OOM_KILLS_UNKNOWN);
 	assert_int_equal(kills(V2, "memory.events", "oom 2\noom_kill 0\n"), 0);
 	assert_int_equal(kills(V2, "memory.events", "oom 2\noom_kill 2\n"), 2);
+	assert_int_equal(kills(V2, "memory.events.local", "oom 0\noom_kill 3\n"), 3);
 	assert_int_equal(kills(V2, "cgroup.procs", "1\n"), OOM_KILLS_UNKNOWN);
 }
 
