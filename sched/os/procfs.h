@@ -55,6 +55,11 @@ struct procfs_reader procfs_become_owner(int32_t pid);
 void procfs_restore_reader(struct procfs_reader previous);
 /* Read all of /proc/PID/`file` in that way; "" if it is unreadable. The caller frees the result. */
 char *procfs_read_protected(int32_t pid, const char *file);
+/* The size after `key`, such as "\nRss:", in bytes; 0 if there is none. */
+uint64_t procfs_find_bytes(const char *text, const char *key);
+/* The part of a process's anonymous memory that counts for others, if a shared page is divided among
+ * its users. False if it is unreadable, or before Linux 5.3. May block. */
+bool procfs_duplicate_memory(int32_t pid, uint64_t *bytes);
 
 /* Read /proc/PID/`file` as a string, truncated to `size`; "" if it is unreadable. */
 void procfs_read_text(int32_t pid, const char *file, char *out, size_t size);

@@ -25,6 +25,7 @@
 #define PROBE_RETRY_US      UINT64_C(2000000)
 /* The launcher gives a start up after five seconds, and says so. */
 #define SOCKET_TIMEOUT_S 7
+#define METER_TIMEOUT_S  2
 /* Above the descriptors that a new child of the keeper copies (exec_child.c). */
 #define CONNECTION_FD_MIN 256
 
@@ -84,6 +85,31 @@ int launcher_client_dial(void)
 	if (fd >= 0)
 		(void)fcntl(fd, F_SETFL, 0);
 	return fd;
+}
+
+bool launcher_meter_read_duplicate(struct launcher_meter *meter, int32_t pid, uint64_t *bytes)
+{
+	const struct timeval timeout = {.tv_sec = METER_TIMEOUT_S};
+	struct launcher_request request = {.type = LAUNCHER_MEASURE_PROCESS, .pid = pid};
+	struct launcher_reply reply;
+
+	if (clock_now_us() < meter->retry_us)
+		return false;
+	if (meter->fd < 0) {
+		meter->fd = launcher_client_dial();
+		(void)setsockopt(meter->fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof(timeout));
+	}
+	if (!launcher_send_request(meter->fd, &request, NULL) ||
+	    !launcher_receive_reply(meter->fd, &reply)) {
+		fd_close(meter->fd);
+		*meter = (struct launcher_meter){.fd = -1,
+						 .retry_us = clock_now_us() + PROBE_RETRY_US};
+		return false;
+	}
+	if (reply.type != LAUNCHER_READY)
+		return false;
+	*bytes = reply.duplicate_bytes;
+	return true;
 }
 
 static int open_connection(struct launcher_client *c)

@@ -13,10 +13,12 @@
 #include "sched/keeper/os/tmpfs_files.h"
 #include "sched/os/cgroup.h"
 
-/* Before a job is walked again for its limit, this many times the last walk's duration pass. */
+/* Before slow work is repeated for a job's limit, this many times its duration pass. */
 #define REST_FACTOR 10u
 /* A job that seems idle can have used less than a clock tick to write a file. */
 #define IDLE_MAX_US UINT64_C(5000000)
+/* Between vfork and exec, a process touches few pages. */
+#define VFORK_FAULTS_MAX 64u
 /* Page tables take 8 bytes for each 4 KiB. cgroup v1 does not list them. */
 #define PAGE_TABLE_DIVISOR 512u
 
@@ -35,23 +37,26 @@ struct activity {
 
 struct job_memory {
 	const struct memory_source *source;
+	struct launcher_meter *launcher;
 	struct tmpfs_files *files;
 	struct member *members; /* sorted by pid */
 	uint32_t count;
 	bool has_forks;
 	struct activity activity;
-	uint64_t bytes, shared, cpu_us, measured_us;
+	uint64_t bytes, shared, cpu_us, measured_us, files_rested_us;
 	struct {
 		struct activity activity;
 		uint64_t bytes, shared, rested_us;
 	} walked;
 };
 
-struct job_memory *job_memory_open(const struct memory_source *source)
+struct job_memory *job_memory_open(const struct memory_source *source,
+				   struct launcher_meter *launcher)
 {
 	struct job_memory *m = must_calloc(1, sizeof(*m));
 
 	m->source = source;
+	m->launcher = launcher;
 	m->files = tmpfs_files_open(source->workdir, source->started_wall_us);
 	return m;
 }
@@ -70,13 +75,6 @@ static uint64_t difference(uint64_t a, uint64_t b)
 	return a > b ? a - b : b - a;
 }
 
-static uint64_t find_kib(const char *text, const char *key)
-{
-	const char *found = strstr(text, key);
-
-	return found == NULL ? 0 : strtoull(found + strlen(key), NULL, 10) << 10;
-}
-
 /* --- The processes' counters --- */
 
 #define STATUS_MAX 65536u /* the list of groups comes first */
@@ -86,8 +84,9 @@ static void read_counters(struct member *member)
 	char status[STATUS_MAX];
 
 	procfs_read_text(member->process.pid, "status", status, sizeof(status));
-	member->anonymous = find_kib(status, "\nRssAnon:") + find_kib(status, "\nVmSwap:");
-	member->shared = find_kib(status, "\nRssShmem:");
+	member->anonymous =
+		procfs_find_bytes(status, "\nRssAnon:") + procfs_find_bytes(status, "\nVmSwap:");
+	member->shared = procfs_find_bytes(status, "\nRssShmem:");
 }
 
 uint64_t process_memory_mapped(int32_t pid)
@@ -98,31 +97,20 @@ uint64_t process_memory_mapped(int32_t pid)
 	return member.anonymous + member.shared;
 }
 
-/* Until a walk, a forked process is taken to share all that it can have inherited. */
-static uint64_t most_inherited(const struct member *member)
-{
-	char status[STATUS_MAX];
-
-	procfs_read_text(member->process.parent, "status", status, sizeof(status));
-	return min_u64(member->anonymous, find_kib(status, "\nVmHWM:"));
-}
-
 static void update_member(struct member *member, const struct member *earlier,
 			  const struct procfs_process *parent)
 {
 	const struct procfs_process *process = &member->process;
 
-	member->borrows_memory =
-		process->is_forked && parent != NULL && parent->resident == process->resident;
+	member->borrows_memory = process->is_forked && process->fault_count < VFORK_FAULTS_MAX &&
+				 parent != NULL && parent->resident == process->resident;
 	read_counters(member);
 	if (earlier != NULL && earlier->process.start_ticks == process->start_ticks &&
 	    earlier->process.is_forked == process->is_forked) {
 		member->duplicate = earlier->duplicate;
 		member->own_shared = earlier->own_shared;
 	} else if (process->is_forked) {
-		const bool is_orphan = parent == NULL || parent->mark != process->mark;
-
-		member->duplicate = is_orphan ? member->anonymous : most_inherited(member);
+		member->duplicate = member->anonymous; /* until a walk shows what is its own */
 	}
 }
 
@@ -178,7 +166,8 @@ static void add_up(struct job_memory *m)
 static void add_mapping(struct job_memory *m, struct member *member, const char *header,
 			const char *fields)
 {
-	const uint64_t resident = find_kib(fields, "\nRss:"), share = find_kib(fields, "\nPss:");
+	const uint64_t resident = procfs_find_bytes(fields, "\nRss:"),
+		       share = procfs_find_bytes(fields, "\nPss:");
 	unsigned long long inode;
 	unsigned major, minor;
 	char access[5];
@@ -190,8 +179,10 @@ static void add_mapping(struct job_memory *m, struct member *member, const char 
 	if (access[3] == 'p') {
 		const double others = resident == 0 ? 0 : 1 - (double)share / (double)resident;
 
-		member->duplicate += (uint64_t)((double)find_kib(fields, "\nAnonymous:") * others) +
-				     find_kib(fields, "\nSwap:") - find_kib(fields, "\nSwapPss:");
+		member->duplicate +=
+			(uint64_t)((double)procfs_find_bytes(fields, "\nAnonymous:") * others) +
+			procfs_find_bytes(fields, "\nSwap:") -
+			procfs_find_bytes(fields, "\nSwapPss:");
 	} else if (access[1] == 'w' && share > 0) {
 		const struct shared_mapping mapping = {makedev(major, minor), inode,
 						       header + path_start, share};
@@ -201,27 +192,14 @@ static void add_mapping(struct job_memory *m, struct member *member, const char 
 	}
 }
 
-/* Several times as fast as the mappings one by one. Needs Linux 5.3. */
-static bool read_rollup(struct member *member)
-{
-	char *text = procfs_read_protected(member->process.pid, "smaps_rollup");
-	const bool has_share = strstr(text, "\nPss_Anon:") != NULL;
-
-	if (has_share)
-		member->duplicate =
-			difference(find_kib(text, "\nAnonymous:") + find_kib(text, "\nSwap:"),
-				   find_kib(text, "\nPss_Anon:") + find_kib(text, "\nSwapPss:"));
-	free(text);
-	return has_share;
-}
-
-/* A process that the keeper may not inspect keeps what its counters gave. */
-static void walk_member(struct job_memory *m, struct member *member)
+/* Returns false if the keeper may not inspect the process. */
+static bool walk_mappings(struct job_memory *m, struct member *member)
 {
 	char *smaps = procfs_read_protected(member->process.pid, "smaps");
+	const bool is_readable = smaps[0] != '\0';
 	char *header = smaps;
 
-	if (smaps[0] != '\0')
+	if (is_readable)
 		member->duplicate = member->own_shared = 0;
 	/* Each mapping ends with a line of flags. */
 	for (char *flags; (flags = strstr(header, "\nVmFlags:")) != NULL;) {
@@ -234,21 +212,36 @@ static void walk_member(struct job_memory *m, struct member *member)
 		header = end + 1;
 	}
 	free(smaps);
+	return is_readable;
+}
+
+static void walk_member(struct job_memory *m, struct member *member)
+{
+	const int32_t pid = member->process.pid;
+
+	if (member->shared > 0 && walk_mappings(m, member))
+		return;
+	/* The kernel's sum is several times as fast as the mappings one by one. */
+	if (!m->has_forks || procfs_duplicate_memory(pid, &member->duplicate))
+		return;
+	if (!walk_mappings(m, member) && m->launcher != NULL)
+		(void)launcher_meter_read_duplicate(m->launcher, pid, &member->duplicate);
+}
+
+/* The launcher's work shows only in the time that passes. */
+static uint64_t work_clock_us(const struct job_memory *m)
+{
+	return clock_read_us(m->launcher != NULL ? CLOCK_MONOTONIC : CLOCK_THREAD_CPUTIME_ID);
 }
 
 static void walk_members(struct job_memory *m)
 {
-	const uint64_t cpu_before_us = clock_read_us(CLOCK_THREAD_CPUTIME_ID);
+	const uint64_t started_us = work_clock_us(m);
 
 	tmpfs_files_begin_walk(m->files);
-	for (uint32_t i = 0; i < m->count; i++) {
-		struct member *member = &m->members[i];
-
-		if (member->borrows_memory)
-			continue;
-		if (member->shared > 0 || (m->has_forks && !read_rollup(member)))
-			walk_member(m, member);
-	}
+	for (uint32_t i = 0; i < m->count; i++)
+		if (!m->members[i].borrows_memory)
+			walk_member(m, &m->members[i]);
 	/* The share of a process that has exited meanwhile may have been counted again for others. */
 	for (uint32_t i = 0; i < m->count; i++)
 		read_counters(&m->members[i]);
@@ -256,9 +249,7 @@ static void walk_members(struct job_memory *m)
 	m->walked.activity = m->activity;
 	m->walked.bytes = m->bytes;
 	m->walked.shared = m->shared;
-	m->walked.rested_us =
-		clock_now_us() +
-		(clock_read_us(CLOCK_THREAD_CPUTIME_ID) - cpu_before_us) * REST_FACTOR;
+	m->walked.rested_us = clock_now_us() + (work_clock_us(m) - started_us) * REST_FACTOR;
 }
 
 /* The counters miss the copy of a shared page, which takes a fault. */
@@ -281,12 +272,32 @@ static bool needs_walk(const struct job_memory *m, enum memory_walk walk, uint64
 		return false;
 	if (memcmp(&m->activity, &m->walked.activity, sizeof(m->activity)) == 0 && !has_workdir)
 		return false;
-	if (walk == WALK_ALWAYS ||
-	    (walk == WALK_FOR_SHARED && (m->shared != m->walked.shared || has_workdir)))
+	const bool has_other_sharing = m->shared != m->walked.shared || has_workdir ||
+				       m->activity.pid_sum != m->walked.activity.pid_sum;
+
+	if (walk == WALK_ALWAYS || (walk == WALK_FOR_SHARED && has_other_sharing))
 		return true;
 	/* A job is killed only for a figure that a walk has just confirmed. */
 	return may_be_above_limit(m) &&
 	       (now_us >= m->walked.rested_us || m->bytes > m->source->limit);
+}
+
+/* A job can have very many descriptors, and checks of its limit never stop coming. */
+static bool needs_files(const struct job_memory *m, enum memory_walk walk, uint64_t now_us)
+{
+	return walk != WALK_NEAR_LIMIT || now_us >= m->files_rested_us ||
+	       m->bytes > m->source->limit;
+}
+
+static void update_files(struct job_memory *m, const struct procfs_snapshot *processes,
+			 const void *mark)
+{
+	const uint64_t started_us = clock_read_us(CLOCK_THREAD_CPUTIME_ID);
+
+	tmpfs_files_update(m->files, processes, mark);
+	add_up(m);
+	m->files_rested_us = clock_now_us() +
+			     (clock_read_us(CLOCK_THREAD_CPUTIME_ID) - started_us) * REST_FACTOR;
 }
 
 uint64_t job_memory_measure(struct job_memory *m, const struct procfs_snapshot *processes,
@@ -319,8 +330,9 @@ uint64_t job_memory_measure(struct job_memory *m, const struct procfs_snapshot *
 		m->cpu_us = cpu_us;
 		m->measured_us = now_us;
 		update_members(m, processes, mark, count);
-		tmpfs_files_update(m->files, processes, mark);
 		add_up(m);
+		if (needs_files(m, walk, now_us))
+			update_files(m, processes, mark);
 	}
 	if (needs_walk(m, walk, now_us))
 		walk_members(m);

@@ -8,6 +8,7 @@
 
 #include "core/base/limits.h"
 #include "sched/os/procfs.h"
+#include "sched/spawn/launcher_client.h"
 
 /* Where to look for a job's memory. */
 struct memory_source {
@@ -21,14 +22,15 @@ struct memory_source {
 /* When a walk is worth its cost. None is made for a job that has not changed. */
 enum memory_walk {
 	WALK_NEAR_LIMIT, /* if it may have passed its limit */
-	WALK_FOR_SHARED, /* also if it has mapped other shared memory */
+	WALK_FOR_SHARED, /* also if it has forked, or mapped other shared memory */
 	WALK_ALWAYS,
 };
 
 struct job_memory;
 
-/* Borrows `source`. */
-struct job_memory *job_memory_open(const struct memory_source *source);
+/* Borrows both. `launcher` is NULL unless witan-launcher has started the job. */
+struct job_memory *job_memory_open(const struct memory_source *source,
+				   struct launcher_meter *launcher);
 void job_memory_close(struct job_memory *memory);
 /* Returns bytes. The job's processes are those with this `mark`. May block on their address spaces. */
 uint64_t job_memory_measure(struct job_memory *memory, const struct procfs_snapshot *processes,

@@ -11,6 +11,7 @@
 #include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "core/os/clock.h"
+#include "core/os/fd.h"
 
 /* The time between samples is a fraction of the youngest job's age, within these bounds. */
 #define INTERVAL_MIN_US UINT64_C(100000)
@@ -51,6 +52,7 @@ struct usage_sampler {
 	enum memory_walk requested_walk;
 	LIST_HEAD(, usage_probe) probes; /* youngest first */
 	uint32_t count;
+	struct launcher_meter launcher; /* the thread's own */
 };
 
 static uint64_t monotonic_us(void)
@@ -83,7 +85,8 @@ static void note_orphans(const struct procfs_snapshot *processes)
 	}
 }
 
-static void sample_trees(struct process_tree *const *trees, uint32_t count, enum memory_walk walk)
+static void sample_trees(struct launcher_meter *launcher, struct process_tree *const *trees,
+			 uint32_t count, enum memory_walk walk)
 {
 	struct procfs_snapshot processes = {0};
 	bool needs_procfs = false;
@@ -96,7 +99,8 @@ static void sample_trees(struct process_tree *const *trees, uint32_t count, enum
 		struct usage_probe *probe = (struct usage_probe *)trees[i];
 
 		if (probe->memory == NULL)
-			probe->memory = job_memory_open(&probe->source);
+			probe->memory = job_memory_open(
+				&probe->source, probe->tree.supervisor != 0 ? launcher : NULL);
 		probe->next = (struct sample){
 			.memory = job_memory_measure(probe->memory, &processes, probe, walk)};
 	}
@@ -119,7 +123,7 @@ static void sample_jobs(struct usage_sampler *s, enum memory_walk walk, uint64_t
 			trees[count++] = &probe->tree;
 	}
 	pthread_mutex_unlock(&s->lock);
-	sample_trees(trees, count, walk);
+	sample_trees(&s->launcher, trees, count, walk);
 	pthread_mutex_lock(&s->lock);
 	for (uint32_t i = 0; i < count; i++) {
 		probe = (struct usage_probe *)trees[i];
@@ -202,6 +206,7 @@ struct usage_sampler *usage_sampler_open(void)
 	pthread_condattr_t attr;
 
 	LIST_INIT(&s->probes);
+	s->launcher.fd = -1;
 	s->due_us = UINT64_MAX;
 	pthread_mutex_init(&s->lock, NULL);
 	pthread_condattr_init(&attr);
@@ -221,6 +226,7 @@ void usage_sampler_close(struct usage_sampler *s)
 	pthread_mutex_unlock(&s->lock);
 	if (s->has_thread)
 		pthread_join(s->thread, NULL);
+	fd_close(s->launcher.fd);
 	pthread_cond_destroy(&s->wakeup);
 	pthread_cond_destroy(&s->answer);
 	pthread_mutex_destroy(&s->lock);

@@ -30,6 +30,7 @@
 #define KILL_WAIT_US    UINT64_C(2000000)
 #define KILL_RETRY_MS   10
 #define FRAME_TIMEOUT_S 10 /* for the rest of a frame that has begun */
+#define ANCESTORS_MAX   1024u
 
 struct supervisor {
 	int fd, signal_fd;
@@ -252,6 +253,29 @@ static struct launcher_reply measure_job(struct supervisor *s,
 	return reply;
 }
 
+static bool descends_from_launcher(int32_t pid)
+{
+	struct procfs_process process = {.parent = pid};
+
+	for (uint32_t depth = 0; depth < ANCESTORS_MAX && process.parent > 1; depth++) {
+		if (!procfs_read_process(process.parent, &process))
+			return false;
+		if (process.parent == getppid())
+			return process.parent > 1;
+	}
+	return false;
+}
+
+/* The keeper may not read the page tables of another user's process. */
+static struct launcher_reply measure_process(int32_t pid)
+{
+	struct launcher_reply reply = {.type = LAUNCHER_READY};
+
+	if (!descends_from_launcher(pid) || !procfs_duplicate_memory(pid, &reply.duplicate_bytes))
+		reply.type = LAUNCHER_REFUSED;
+	return reply;
+}
+
 static void handle_request(struct supervisor *s)
 {
 	struct launcher_request request;
@@ -278,6 +302,8 @@ static void handle_request(struct supervisor *s)
 		reply = job_start_packer(&s->starter, fds);
 	else if (request.type == LAUNCHER_MEASURE)
 		reply = measure_job(s, &request);
+	else if (request.type == LAUNCHER_MEASURE_PROCESS)
+		reply = measure_process(request.pid);
 	else if (request.type == LAUNCHER_REBOOT)
 		reply = reboot_run(&s->starter, request.order);
 	else

@@ -22,7 +22,7 @@ CODEC(launch_order,
       FIELDS_IF_SET(FIELD_BOOL(numbers_gpus)));
 
 CODEC(launcher_request,
-      FIELD_ENUM(type, LAUNCHER_MEASURE + 1),
+      FIELD_ENUM(type, LAUNCHER_MEASURE_PROCESS + 1),
       FIELD_U32(fd_mask),
       FIELD_ID(node),
       FIELD_BIN(order, KEEPER_FRAME_MAX),
@@ -30,7 +30,9 @@ CODEC(launcher_request,
       FIELD_BOOL(force),
       FIELDS_IF_SET(FIELD_BOOL(warns_of_oom)),
       FIELDS_IF_SET(FIELD_BOOL(may_pack), FIELD_BOOL(yields_memory)),
-      FIELDS_IF_SET(FIELDS_ATTEMPT(attempt), FIELD_I32(supervisor), FIELD_U32(uid), FIELD_IGNORED(0)));
+      FIELDS_IF_SET(FIELD_ID(attempt.job), FIELD_U32(attempt.step), FIELD_U32(attempt.number),
+		    FIELD_I32(supervisor), FIELD_U32(uid), FIELD_IGNORED(0)),
+      FIELDS_IF_SET(FIELD_I32(pid)));
 
 CODEC(launcher_reply,
       FIELD_ENUM(type, LAUNCHER_EXITED + 1),
@@ -48,7 +50,8 @@ CODEC(launcher_reply,
       FIELDS_IF_SET(FIELD_BOOL(setup_failed), FIELD_BOOL(awaits_packer), FIELD_STR(directory)),
       FIELDS_IF_SET(FIELD_U64(used.bytes), FIELD_U64(used.inodes), FIELD_IGNORED(0), FIELD_IGNORED(0),
 		    FIELD_IGNORED(0), FIELD_IGNORED(0)),
-      FIELDS_IF_SET(FIELD_U64(used.shared_bytes), FIELD_U64(used.uncertain_bytes)));
+      FIELDS_IF_SET(FIELD_U64(used.shared_bytes), FIELD_U64(used.uncertain_bytes)),
+      FIELDS_IF_SET(FIELD_U64(duplicate_bytes)));
 
 struct launcher_trust_text launcher_trust_text(const struct launcher_trust *trust)
 {

@@ -57,6 +57,7 @@ enum launcher_request_type {
 	LAUNCHER_EPILOG,
 	LAUNCHER_PACK,
 	LAUNCHER_MEASURE,
+	LAUNCHER_MEASURE_PROCESS,
 };
 
 enum launcher_reply_type {
@@ -92,6 +93,7 @@ struct launcher_request {
 	struct attempt attempt;
 	int32_t supervisor;
 	uint32_t uid;
+	int32_t pid; /* MEASURE_PROCESS: one of a job */
 };
 
 struct launcher_reply {
@@ -113,7 +115,8 @@ struct launcher_reply {
 	char directory[UNPACKED_PATH_MAX];
 	struct {
 		uint64_t bytes, inodes, shared_bytes, uncertain_bytes;
-	} used; /* READY after MEASURE; see struct tree_usage */
+	} used;                   /* READY after MEASURE; see struct tree_usage */
+	uint64_t duplicate_bytes; /* READY after MEASURE_PROCESS; see procfs_duplicate_memory() */
 };
 
 /* Decoded messages borrow from `body`. */
