@@ -721,7 +721,7 @@ bool create_results(struct results_writer *writer, const struct result_sources *
 	struct creator c;
 
 	*out = (struct results_summary){0};
-	output_check_init(&check, sources->required, sources->evidence);
+	output_check_init(&check, sources->required, sources->evidence, sources->uploaded);
 	creator_init(&c, (struct tar_writer){.write = results_writer_append,
 					     .context = writer,
 					     .check = &check});

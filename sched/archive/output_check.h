@@ -6,6 +6,8 @@
 #include "sched/proto/files/tar_header.h"
 #include "sched/proto/results/output_gaps.h"
 
+struct uploaded_files;
+
 /* How to tell the job's files from those that were there before it. */
 struct write_evidence {
 	const struct rewrites *rewrites; /* NULL if the job's directory began empty */
@@ -17,12 +19,13 @@ struct write_evidence {
 
 struct output_check {
 	struct write_evidence evidence;
+	const struct uploaded_files *uploaded;
 	struct unmatched_patterns missing, unwritten;
 	bool is_at_unchanged; /* the entries from now on are as they were uploaded */
 };
 
 void output_check_init(struct output_check *check, struct bytes required,
-		       struct write_evidence evidence);
+		       struct write_evidence evidence, const struct uploaded_files *uploaded);
 void output_check_fini(struct output_check *check);
 void output_check_add(struct output_check *check, const struct tar_entry *entry);
 struct output_gaps output_check_gaps(const struct output_check *check);
