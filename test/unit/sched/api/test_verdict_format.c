@@ -9,6 +9,7 @@
 
 #include "sched/api/files.h"
 #include "sched/api/job_events.h"
+#include "sched/job/records/codec.h"
 #include "sched/job/records/step_results.h"
 #include "sched/proto/messages/keeper_protocol.h"
 #include "sched/proto/messages/worker_protocol.h"
@@ -18,6 +19,7 @@
 /* An id of which only the first byte is set. */
 #define ID(first)       "\304\020" first ZEROS_15
 #define ENCODED_GAPS    "\317\200\0\0\0\0\0\0\005\303"
+#define ENCODED_WRITES  "\303\317\200\0\0\0\0\0\0\006"
 #define ATTEMPT         ID("j") "\0\001"
 #define COMMAND_AND_ENV "\304\003\221\241x\304\001\220"
 /* The fields before and after the end's cause. */
@@ -26,6 +28,8 @@
 
 static const struct output_gaps gaps = {.missing = UINT64_C(0x8000000000000005),
 					.is_incomplete = true};
+static const struct output_gaps writes = {.is_measured = true,
+					  .unwritten = UINT64_C(0x8000000000000006)};
 static const struct attempt attempt = {.job.b = "j", .number = 1};
 
 static void expect_bytes(const struct buffer *actual, struct bytes expected)
@@ -86,6 +90,93 @@ static void report_ends_with_gaps(void **state)
 							      "\0\0\0\0\302\0\0\240" ENCODED_GAPS));
 	assert_int_equal(attempt_report_decode(buffer_bytes(&out), &decoded), OK);
 	expect_gaps(decoded.gaps);
+}
+
+static void expect_writes(struct output_gaps actual)
+{
+	assert_true(actual.is_measured);
+	assert_true(actual.unwritten == writes.unwritten);
+}
+
+static void keeper_exit_has_writes_after_gaps(void **state)
+{
+	const struct keeper_message message = {.type = KEEPER_EXITED,
+					       .attempt = attempt,
+					       .exited = {.reason = "", .gaps = writes}};
+	struct keeper_message decoded;
+	AUTO_BUFFER out = BUFFER_INIT(256);
+
+	(void)state;
+	assert_int_equal(keeper_message_encode(&message, &out), OK);
+	expect_bytes(&out,
+		     BYTES("\334\0\030\016" ATTEMPT
+			   "\0\0\0\0\0\0\240\302\0\0\0\0\240\240\302\240\0\302" ENCODED_WRITES));
+	assert_int_equal(keeper_message_decode(buffer_bytes(&out), &decoded), OK);
+	expect_writes(decoded.exited.gaps);
+}
+
+static void spool_status_has_writes_after_gaps(void **state)
+{
+	const struct spool_entry entry = {.attempt = attempt, .gaps = writes};
+	struct spool_entry decoded = {.attempt = attempt,
+				      .out_tail = BUFFER_INIT(OUTPUT_TAIL_MAX),
+				      .err_tail = BUFFER_INIT(OUTPUT_TAIL_MAX)};
+	AUTO_BUFFER out = BUFFER_INIT(256);
+
+	(void)state;
+	assert_int_equal(spool_status_encode(&entry, &out), OK);
+	expect_bytes(&out, BYTES("\334\0\031\001\0\0\0\0\0\0\0\304\0\304\0\240\0\0\0\0\302\0\0\0\0"
+				 "\240\0\302" ENCODED_WRITES));
+	assert_int_equal(spool_status_decode(buffer_bytes(&out), &decoded), OK);
+	expect_writes(decoded.gaps);
+	buffer_fini(&decoded.out_tail);
+	buffer_fini(&decoded.err_tail);
+}
+
+static void report_has_writes_after_gaps(void **state)
+{
+	const struct attempt_report report = {
+		.node.b = "w", .attempt = attempt, .kind = REPORT_ENDED, .gaps = writes};
+	const struct bytes expected =
+		BYTES("\334\0\032" ID("w") ATTEMPT
+		      "\002\0\0\0\0\0\0\304\0\304\0\240\0\0\0\0\302\0\0\240\0\302" ENCODED_WRITES);
+	struct attempt_report decoded;
+	AUTO_BUFFER out = BUFFER_INIT(256);
+
+	(void)state;
+	assert_int_equal(attempt_report_encode(&report, &out), OK);
+	expect_bytes(&out, expected);
+	assert_int_equal(attempt_report_decode(expected, &decoded), OK);
+	expect_writes(decoded.gaps);
+}
+
+static void job_record_ends_with_shortages_and_writes(void **state)
+{
+	const struct job job = {.id.b = "j",
+				.state = JOB_PENDING,
+				.spec.command = BYTES("\221\241x"),
+				.shortages = {.count = 2, .lone_count = 1},
+				.writes = writes};
+	const struct bytes expected = BYTES(
+		"\334\0\122\001\304\020\152\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\001\0\0\304\020\0\0\0\0"
+		"\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\232\221\241\170\220\240\240\240\0\0\0\0\0\0"
+		"\0\0\0\0\304\0\304\0\240\0\304\020\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\220\220"
+		"\302\0\0\0\0\302\304\020\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\240\0\0\220\0\0\302"
+		"\240\0\220\302\0\300\0\0\0\302\302\0\0\0\0\0\302\0\302\302\302\0\0\302\302\0\302"
+		"\0\302\0\0\302\304\040\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0"
+		"\0\0\0\240\0\304\040\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0"
+		"\0\0"
+		"\002\001" ENCODED_WRITES);
+	struct job decoded;
+	AUTO_BUFFER out = BUFFER_INIT(512);
+
+	(void)state;
+	assert_int_equal(job_encode(&job, &out), OK);
+	expect_bytes(&out, expected);
+	assert_int_equal(job_decode(expected, &decoded), OK);
+	expect_writes(decoded.writes);
+	assert_int_equal(decoded.shortages.count, 2);
+	assert_int_equal(decoded.shortages.lone_count, 1);
 }
 
 static void step_result_has_gaps_only_if_set(void **state)
@@ -187,6 +278,10 @@ int main(void)
 		cmocka_unit_test(keeper_exit_ends_with_gaps),
 		cmocka_unit_test(spool_status_ends_with_gaps),
 		cmocka_unit_test(report_ends_with_gaps),
+		cmocka_unit_test(keeper_exit_has_writes_after_gaps),
+		cmocka_unit_test(spool_status_has_writes_after_gaps),
+		cmocka_unit_test(report_has_writes_after_gaps),
+		cmocka_unit_test(job_record_ends_with_shortages_and_writes),
 		cmocka_unit_test(step_result_has_gaps_only_if_set),
 		cmocka_unit_test(largest_step_results_fit),
 		cmocka_unit_test(orders_end_with_the_optional_count),
