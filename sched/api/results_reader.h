@@ -40,9 +40,8 @@ struct results_reader {
 };
 
 #define RESULTS_NOT_SAVED                                                                          \
-	"the job failed or was ended before it could save its files; `witan job show` says if "    \
-	"they "                                                                                    \
-	"stay unpacked on its worker"
+	"the job failed or was ended before it could save its files; "                             \
+	"`witan job show` says if they stay unpacked on its worker"
 #define RESULTS_NOT_FOUND "its files have been removed, or " RESULTS_NOT_SAVED
 
 void results_reader_init(struct results_reader *reader, const struct result_source *source,

@@ -61,7 +61,7 @@ class Client:
                **fields: Any) -> Job:
         """Queue a job. A string is run by `sh -c`. `timeout` is in seconds, and `key` is an idempotency key.
 
-        The job fails if it leaves no file for a path in `download`. Those in `download_optional` may be missing.
+        The job fails if it writes no file for a path in `download`. Those in `download_optional` may be missing or old.
 
         `each_row` is the path of a table, or dictionaries, and `each` has lists to combine. Either makes an array, and
         a column replaces {name} in the arguments.

@@ -103,7 +103,7 @@ function runForm({ components }) {
       field('Name', input('name'), 'Optional'),
       field('Upload', input('files', { type: 'file', multiple: true }), 'Optional'),
       field('Result files', input('download'),
-        'Such as out/ *.log. The job fails if one matches nothing. Use ? for a space in a name'),
+        'Such as out/ *.log. The job fails if it writes no match for one. Use ? for a space in a name'),
       field('Worker labels', input('constraints'), 'Optional, such as disk=ssd')),
     h('details', {}, h('summary', {}, 'More options'), h('div', { class: 'stack' },
       h('div', { class: 'fields' },
