@@ -10,47 +10,6 @@ const char *const job_event_names[JOB_EVENT_TYPE_COUNT] = {
 
 CODEC(job_event_cursor, FIELD_U64(log), FIELD_U64(position), FIELDS_IF_SET(FIELD_U64(time_us)));
 
-/* The first field has the causes up to END_CAUSE_CANCELLED, and then this number for none. A later
- * cause appears there as an exit code, and as itself in a trailing field. */
-#define ENCODED_CAUSE_NONE (END_CAUSE_CANCELLED + 1u)
-
-static bool has_later_cause(const void *message)
-{
-	const struct job_event *event = message;
-
-	return event->end_cause > END_CAUSE_CANCELLED && event->end_cause != END_CAUSE_NONE;
-}
-
-static void pack_first_cause(struct pack *p, const struct job_event *event)
-{
-	if (event->end_cause == END_CAUSE_NONE)
-		pack_u64(p, ENCODED_CAUSE_NONE);
-	else
-		pack_u64(p, has_later_cause(event) ? END_CAUSE_EXIT_CODE : event->end_cause);
-}
-
-static void unpack_first_cause(struct unpack *u, struct job_event *event)
-{
-	const uint32_t number = unpack_u32(u);
-
-	if (number > ENCODED_CAUSE_NONE)
-		unpack_fail(u, ERR_MALFORMED);
-	event->end_cause = number >= ENCODED_CAUSE_NONE ? END_CAUSE_NONE : (enum end_cause)number;
-}
-
-static void unpack_later_cause(struct unpack *u, struct job_event *event)
-{
-	const uint32_t number = unpack_u32(u);
-
-	if (number < END_CAUSE_NONE)
-		event->end_cause = (enum end_cause)number;
-}
-
-CODEC_ADAPTERS(first_cause, struct job_event, pack_first_cause(p, value),
-	       unpack_first_cause(u, value));
-CODEC_ADAPTERS(later_cause, struct job_event, pack_u64(p, value->end_cause),
-	       unpack_later_cause(u, value));
-
 CODEC(job_event,
       FIELD_RECORD(cursor, job_event_cursor),
       FIELD_ENUM(type, JOB_EVENT_TYPE_COUNT),
@@ -58,7 +17,7 @@ CODEC(job_event,
       FIELD_ID(job),
       FIELD_U32(number),
       FIELD_ENUM(state, JOB_STATE_COUNT),
-      FIELD_OF_MESSAGE(first_cause),
+      FIELD_ENUM(end_cause, END_CAUSE_NONE + 1),
       FIELD_I32(exit_code),
       FIELD_U32(attempt),
       FIELD_U32(uid),
@@ -78,8 +37,7 @@ CODEC(job_event,
       FIELD_STR(calendar),
       FIELD_STR(reason),
       FIELD_STR(mail_user),
-      FIELDS_IF_SET(FIELD_U64(real_end_us)),
-      FIELDS_IF(has_later_cause, FIELD_OF_MESSAGE(later_cause)));
+      FIELDS_IF_SET(FIELD_U64(real_end_us)));
 
 CODEC(job_events_page,
       FIELD_RECORD(next, job_event_cursor),

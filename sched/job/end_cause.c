@@ -18,7 +18,6 @@ const char *const end_cause_names[] = {
 	[END_CAUSE_ELEMENTS] = "failed_elements",
 	[END_CAUSE_ABORTED] = "aborted",
 	[END_CAUSE_CANCELLED] = "cancelled",
-	[END_CAUSE_MISSING_OUTPUT] = "missing_output",
 	[END_CAUSE_NONE] = NULL,
 };
 
@@ -34,8 +33,9 @@ enum end_cause job_end_cause(const struct job *job)
 		return END_CAUSE_ABORTED;
 	if (job_is_array(job))
 		return END_CAUSE_ELEMENTS;
-	if (job->end_reason == END_REASON_MISSING_OUTPUT)
-		return END_CAUSE_MISSING_OUTPUT;
+	if (job->end_reason ==
+	    END_REASON_MISSING_OUTPUT) /* the job's own fault, despite code 125 */
+		return END_CAUSE_EXIT_CODE;
 	const enum attempt_cause cause =
 		cause_of_failure(job->end_reason, job->exit_code, job->signal);
 	const bool is_bare_status = cause == ATTEMPT_EXIT_CODE || cause == ATTEMPT_SIGNAL;

@@ -15,11 +15,10 @@ enum end_cause {
 	END_CAUSE_ELEMENTS, /* of an array, some failed */
 	END_CAUSE_ABORTED,
 	END_CAUSE_CANCELLED,
-	END_CAUSE_MISSING_OUTPUT, /* see sched/job/output_verdict.h */
-	END_CAUSE_NONE,           /* the job has not ended */
+	END_CAUSE_NONE, /* the job has not ended */
 };
 
-/* Clients compare these names. That of END_CAUSE_NONE is NULL. */
+/* Clients compare these names, and Slurm's commands fail for one that they do not know. That of END_CAUSE_NONE is NULL. */
 extern const char *const end_cause_names[];
 
 enum end_cause job_end_cause(const struct job *job);

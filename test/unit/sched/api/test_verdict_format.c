@@ -8,7 +8,6 @@
 #include <cmocka.h>
 
 #include "sched/api/files.h"
-#include "sched/api/job_events.h"
 #include "sched/job/records/codec.h"
 #include "sched/job/records/step_results.h"
 #include "sched/proto/messages/keeper_protocol.h"
@@ -23,8 +22,6 @@
 #define ATTEMPT         ID("j") "\0\001"
 #define COMMAND_AND_ENV "\304\003\221\241x\304\001\220"
 /* The fields before and after the end's cause. */
-#define EVENT_START "\222\0\0\0\0" ID("j") "\0\010"
-#define EVENT_REST  "\0\0\0\0\0\0\0\0\302\302\240\240\240\240\240\240\240\240\240"
 
 static const struct output_gaps gaps = {.missing = UINT64_C(0x8000000000000005),
 					.is_incomplete = true};
@@ -252,26 +249,6 @@ static void results_page_ends_with_the_optional_count(void **state)
 	assert_int_equal(decoded.optional_count, 1);
 }
 
-/* The stored event log has 9 for a job that has not ended, so a later cause has a field of its own. */
-static void event_keeps_the_released_numbers_of_causes(void **state)
-{
-	struct job_event event = {.job.b = "j", .state = JOB_FAILED, .end_cause = END_CAUSE_NONE};
-	struct job_event decoded;
-	AUTO_BUFFER out = BUFFER_INIT(256);
-
-	(void)state;
-	assert_int_equal(job_event_encode(&event, &out), OK);
-	expect_bytes(&out, BYTES("\334\0\032" EVENT_START "\011" EVENT_REST));
-	assert_int_equal(job_event_decode(buffer_bytes(&out), &decoded), OK);
-	assert_int_equal(decoded.end_cause, END_CAUSE_NONE);
-	buffer_clear(&out);
-	event.end_cause = END_CAUSE_MISSING_OUTPUT;
-	assert_int_equal(job_event_encode(&event, &out), OK);
-	expect_bytes(&out, BYTES("\334\0\034" EVENT_START "\001" EVENT_REST "\0\011"));
-	assert_int_equal(job_event_decode(buffer_bytes(&out), &decoded), OK);
-	assert_int_equal(decoded.end_cause, END_CAUSE_MISSING_OUTPUT);
-}
-
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -286,7 +263,6 @@ int main(void)
 		cmocka_unit_test(largest_step_results_fit),
 		cmocka_unit_test(orders_end_with_the_optional_count),
 		cmocka_unit_test(results_page_ends_with_the_optional_count),
-		cmocka_unit_test(event_keeps_the_released_numbers_of_causes),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
