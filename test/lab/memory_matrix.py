@@ -123,7 +123,7 @@ def check_earlier_kill(pod: Pod) -> None:
     pod.shell(until(f"{pod.command(f'logs {job}')} 2>/dev/null | grep -q ready"))
     pod.shell(f"{pod.in_pod} {leak}; touch {gate}")
     causes, row = pod.wait(job)
-    assert len(causes) == 1 and row["exit_code"] == 1, (causes, row["reason"])
+    assert causes == ["exit_code"], (causes, row["reason"])
 
 
 def check_limit(pod: Pod, kind: str) -> None:
