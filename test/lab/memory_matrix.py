@@ -10,7 +10,9 @@ from collections.abc import Callable, Iterator
 from typing import Any
 
 MIB = 1 << 20
-KINDS = ("private", "anonymous_shared", "memfd", "copy_on_write", "tmpfs")
+KINDS = ("private", "anonymous_shared", "memfd", "copy_on_write", "deleted_tmpfs", "mapped_tmpfs")
+# Only a cgroup tells who has written to a file with a name.
+CGROUP_KINDS = (*KINDS, "tmpfs")
 POD_MIB, HELD_MIB, LIMIT_MIB = 400, 56, 100
 SHM = "/dev/shm/witan-matrix"
 Shell = Callable[[str], str]  # returns the output, and fails unless the command exits with 0
@@ -31,7 +33,7 @@ class Pod:
         self.in_pod = f"sh -c 'echo 0 >{self.cgroup}/node/cgroup.procs && exec \"$@\"' sh"
 
     @contextlib.contextmanager
-    def running(self, has_job_cgroups: bool, kills_all: bool = False) -> Iterator[None]:
+    def running(self, has_job_cgroups: bool, kills_all: bool = False, has_tmpdir: bool = False) -> Iterator[None]:
         self.shell(f"""set -e; mkdir -p {self.folder} {SHM} {self.cgroup}/node {self.cgroup}/jobs; cd {self.cgroup}
             if [ -e memory.max ]; then
                 echo +memory >cgroup.subtree_control; echo {POD_MIB}M >memory.max
@@ -42,6 +44,7 @@ class Pod:
         try:
             self.witan(f"init --no-start --discovery=none --private_ip_selector=127.0.0.1/32 --log=stderr --slots=4 "
                        f"--data_dir={self.folder}/data --socket={self.folder}/socket --job_user=root "
+                       f"--private_tmpdir={'yes' if has_tmpdir else 'no'} "
                        f"--job_cgroup={self.cgroup + '/jobs' if has_job_cgroups else 'none'}")
             self.shell(f"setsid {self.in_pod} {self.binary} start {self.options} </dev/null >{self.folder}/log 2>&1 & "
                        f"echo $! >{self.folder}/pid")
@@ -133,6 +136,25 @@ def check_limit(pod: Pod, kind: str) -> None:
         assert causes == ["out_of_memory"], (kind, causes, row["reason"])
         assert f"more than {LIMIT_MIB}MiB" in row["reason"], (kind, row["reason"])
     pod.shell(f"rm -f {SHM}/*")
+
+
+def check_shared_log(pod: Pod) -> None:
+    """A job writes much to a disk, and creates a log to which another program adds, also once it is deleted."""
+    gate = f"{pod.folder}/gate-log"
+    job = pod.witan(f"submit --memory=40M -- sh -c 'exec 3>>{SHM}/log; "
+                    f"dd if=/dev/zero of={pod.folder}/written bs=1M count=120 oflag=dsync; echo line >&3; "
+                    f"until [ -e {gate} ]; do sleep 0.05; done'")
+    pod.shell(until(f"[ -s {SHM}/log ]"))
+    pod.shell(f"exec 3>>{SHM}/log; head -c 60M /dev/zero >&3; sleep 1.2; rm {SHM}/log {pod.folder}/written; "
+              f"head -c 60M /dev/zero >&3; sleep 1.2; touch {gate}")
+    causes, row = pod.wait(job)
+    assert causes == ["succeeded"] and row["peak_memory_bytes"] < 16 * MIB, (causes, row["peak_memory_bytes"])
+
+
+def check_spike(pod: Pod) -> None:
+    """The job's last act takes memory for less than the time between two samples."""
+    row = pod.wait(pod.witan("submit -- sh -c 'sleep 3; dd if=/dev/zero of=/dev/null bs=60M count=1'"))[1]
+    assert 56 <= row["peak_memory_bytes"] / MIB <= 64, row["peak_memory_bytes"] / MIB
 
 
 def check_files_of_others(pod: Pod) -> None:

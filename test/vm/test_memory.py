@@ -23,11 +23,13 @@ def setup(release: Any) -> Any:
 def check_cells(a: Machine, name: str, has_job_cgroups: bool, kills_all: bool) -> None:
     pod = memory_matrix.Pod(a.root, "witan", "/opt/workload.py", "/sys/fs/cgroup", f"/srv/{name}")
     with pod.running(has_job_cgroups, kills_all):
-        for kind in memory_matrix.KINDS:
+        for kind in memory_matrix.CGROUP_KINDS if has_job_cgroups else memory_matrix.KINDS:
             memory_matrix.check_culprits(pod, kind)
             memory_matrix.check_limit(pod, kind)
         memory_matrix.check_files_of_others(pod)
         if not kills_all:
+            memory_matrix.check_shared_log(pod)
+            memory_matrix.check_spike(pod)
             memory_matrix.check_job_that_fits(pod)
             memory_matrix.check_kernels_choice(pod)
             memory_matrix.check_earlier_kill(pod)

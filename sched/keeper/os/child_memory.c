@@ -5,7 +5,9 @@
 #include "core/base/minmax.h"
 #include "sched/keeper/os/children_internal.h"
 #include "sched/proto/exec/exec_options.h"
+#include "sched/proto/exec/job_tmpdir.h"
 #include "sched/proto/exec/slurm_job.h"
+#include "sched/spawn/job_dirs.h"
 
 /* Between memory checks, where cgroup v2 does not enforce the limit. */
 #define MEMORY_CHECK_INTERVAL_US UINT64_C(100000)
@@ -41,15 +43,25 @@ void child_start_sampling(struct children *c, struct child *child)
 						  child->tree.cgroup, source.cgroup);
 	source.is_cgroup_v2 = c->controllers.v2_capabilities & EXEC_CAP_MEMORY;
 	snprintf(source.workdir, sizeof(source.workdir), "%s", child->private_workdir);
+	if (child->tmpdir_key != 0 && child->tree.supervisor == 0) {
+		const char *out = child->output.paths[STREAM_OUT];
+
+		snprintf(source.tmpdir, sizeof(source.tmpdir), "%.*s/" TMPDIR_GUARD,
+			 (int)job_dirs_data_length(out), out, child->tmpdir_key);
+	}
 	child->probe = usage_sampler_add(c->sampler, &child->tree, &source);
 }
 
+/* The kernel's peak for the largest process has the spikes between samples, but also its mapped files. */
 uint64_t child_end_sampling(struct children *c, struct child *child, uint64_t now_us)
 {
+	const uint64_t file_pages = usage_sampler_most_file_pages(c->sampler, child->probe);
 	uint64_t peak = usage_sampler_remove(c->sampler, child->probe);
+	uint64_t largest_process = child->max_rss;
 
-	if (now_us < child->started_us + SAMPLED_JOB_US)
-		peak = max_u64(peak, child->max_rss);
+	if (now_us >= child->started_us + SAMPLED_JOB_US)
+		largest_process -= min_u64(file_pages, largest_process);
+	peak = max_u64(peak, largest_process);
 	if (child->oom_killed && !child->is_short_of_memory)
 		peak = max_u64(peak, child->memory_limit);
 	return peak;

@@ -21,6 +21,8 @@
 #define VFORK_FAULTS_MAX 64u
 /* Page tables take 8 bytes for each 4 KiB. cgroup v1 does not list them. */
 #define PAGE_TABLE_DIVISOR 512u
+/* Enough for 500 processes. */
+#define CGROUP_PIDS_TEXT_MAX 4096u
 
 struct member {
 	struct procfs_process process;
@@ -28,6 +30,7 @@ struct member {
 	uint64_t anonymous;  /* also swapped out */
 	uint64_t duplicate;  /* the part of that which counts for other processes */
 	uint64_t shared;     /* all shared memory that it has mapped */
+	uint64_t file_pages; /* that, and its resident pages of other files */
 	uint64_t own_shared; /* its part of the job's, except for what `files` counts */
 };
 
@@ -44,6 +47,7 @@ struct job_memory {
 	bool has_forks;
 	struct activity activity;
 	uint64_t bytes, shared, cpu_us, measured_us, files_rested_us;
+	uint64_t most_file_pages;
 	struct {
 		struct activity activity;
 		uint64_t bytes, shared, rested_us;
@@ -57,7 +61,7 @@ struct job_memory *job_memory_open(const struct memory_source *source,
 
 	m->source = source;
 	m->launcher = launcher;
-	m->files = tmpfs_files_open(source->workdir, source->started_wall_us);
+	m->files = tmpfs_files_open(source->workdir, source->tmpdir, source->started_wall_us);
 	return m;
 }
 
@@ -87,6 +91,7 @@ static void read_counters(struct member *member)
 	member->anonymous =
 		procfs_find_bytes(status, "\nRssAnon:") + procfs_find_bytes(status, "\nVmSwap:");
 	member->shared = procfs_find_bytes(status, "\nRssShmem:");
+	member->file_pages = member->shared + procfs_find_bytes(status, "\nRssFile:");
 }
 
 uint64_t process_memory_mapped(int32_t pid)
@@ -151,6 +156,7 @@ static void add_up(struct job_memory *m)
 
 		if (member->borrows_memory)
 			continue;
+		m->most_file_pages = max_u64(m->most_file_pages, member->file_pages);
 		bytes += member->anonymous;
 		if (m->has_forks)
 			bytes -= min_u64(member->duplicate, member->anonymous);
@@ -188,7 +194,7 @@ static void add_mapping(struct job_memory *m, struct member *member, const char 
 						       header + path_start, share};
 
 		member->own_shared +=
-			tmpfs_files_add_mapping(m->files, member->process.pid, &mapping);
+			tmpfs_files_own_share(m->files, member->process.pid, &mapping);
 	}
 }
 
@@ -238,7 +244,7 @@ static void walk_members(struct job_memory *m)
 {
 	const uint64_t started_us = work_clock_us(m);
 
-	tmpfs_files_begin_walk(m->files);
+	tmpfs_files_measure_directories(m->files);
 	for (uint32_t i = 0; i < m->count; i++)
 		if (!m->members[i].borrows_memory)
 			walk_member(m, &m->members[i]);
@@ -266,13 +272,13 @@ static bool may_be_above_limit(const struct job_memory *m)
 
 static bool needs_walk(const struct job_memory *m, enum memory_walk walk, uint64_t now_us)
 {
-	const bool has_workdir = tmpfs_files_has_workdir(m->files);
+	const bool has_directory = tmpfs_files_has_directory(m->files);
 
-	if (!m->has_forks && m->shared == 0 && !has_workdir)
+	if (!m->has_forks && m->shared == 0 && !has_directory)
 		return false;
-	if (memcmp(&m->activity, &m->walked.activity, sizeof(m->activity)) == 0 && !has_workdir)
+	if (memcmp(&m->activity, &m->walked.activity, sizeof(m->activity)) == 0 && !has_directory)
 		return false;
-	const bool has_other_sharing = m->shared != m->walked.shared || has_workdir ||
+	const bool has_other_sharing = m->shared != m->walked.shared || has_directory ||
 				       m->activity.pid_sum != m->walked.activity.pid_sum;
 
 	if (walk == WALK_ALWAYS || (walk == WALK_FOR_SHARED && has_other_sharing))
@@ -300,6 +306,25 @@ static void update_files(struct job_memory *m, const struct procfs_snapshot *pro
 			     (clock_read_us(CLOCK_THREAD_CPUTIME_ID) - started_us) * REST_FACTOR;
 }
 
+/* The cgroup's own counter lacks the pages that another cgroup has read first. */
+static void note_file_pages_in_cgroup(struct job_memory *m)
+{
+	char pids[CGROUP_PIDS_TEXT_MAX], *next = pids;
+
+	(void)cgroup_read(m->source->cgroup, "cgroup.procs", pids, sizeof(pids));
+	for (char *end; (end = strchr(next, '\n')) != NULL; next = end + 1) {
+		struct member member = {.process.pid = (int32_t)strtol(next, NULL, 10)};
+
+		read_counters(&member);
+		m->most_file_pages = max_u64(m->most_file_pages, member.file_pages);
+	}
+}
+
+uint64_t job_memory_most_file_pages(const struct job_memory *m)
+{
+	return m->most_file_pages;
+}
+
 uint64_t job_memory_measure(struct job_memory *m, const struct procfs_snapshot *processes,
 			    const void *mark, enum memory_walk walk)
 {
@@ -311,6 +336,8 @@ uint64_t job_memory_measure(struct job_memory *m, const struct procfs_snapshot *
 	if (m->source->cgroup[0] != '\0') {
 		const uint64_t bytes = cgroup_memory_unreclaimable(m->source->cgroup);
 
+		if (walk == WALK_ALWAYS)
+			note_file_pages_in_cgroup(m);
 		return bytes + bytes / PAGE_TABLE_DIVISOR;
 	}
 	for (uint32_t i = 0; i < processes->count; i++) {

@@ -6,6 +6,8 @@
  * follows the processes' counters. What cannot be attributed to the job is left out. */
 #pragma once
 
+#include <limits.h>
+
 #include "core/base/limits.h"
 #include "sched/os/procfs.h"
 #include "sched/spawn/launcher_client.h"
@@ -15,6 +17,7 @@ struct memory_source {
 	char cgroup[KEEPER_TEXT_MAX]; /* its own memory cgroup, or "" */
 	bool is_cgroup_v2;
 	char workdir[KEEPER_TEXT_MAX]; /* "" unless it is private */
+	char tmpdir[PATH_MAX];         /* likewise */
 	uint64_t started_wall_us;      /* by the coarse clock, which gives files their times */
 	uint64_t limit;                /* bytes; 0: none, or the kernel enforces it */
 };
@@ -35,6 +38,8 @@ void job_memory_close(struct job_memory *memory);
 /* Returns bytes. The job's processes are those with this `mark`. May block on their address spaces. */
 uint64_t job_memory_measure(struct job_memory *memory, const struct procfs_snapshot *processes,
 			    const void *mark, enum memory_walk walk);
+/* The most bytes of files and shared memory that a measurement has found resident in one process. */
+uint64_t job_memory_most_file_pages(const struct job_memory *memory);
 
 /* What one process has mapped of such memory, shared or not. The OOM killer goes by that. */
 uint64_t process_memory_mapped(int32_t pid);

@@ -1,4 +1,4 @@
-/* Reads /proc/PID/fd, and remembers a file by its path once the job has closed it. */
+/* Reads /proc/PID/fd, and walks the job's own directories. */
 #include "sched/keeper/os/tmpfs_files.h"
 
 #include <dirent.h>
@@ -16,28 +16,28 @@
 #include <unistd.h>
 
 #include "core/base/grow.h"
-#include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "core/os/fd.h"
 
-#define FILES_MAX           1024u
-#define DEVICES_MAX         16u
-#define WORKDIR_ENTRIES_MAX 100000u
-#define BLOCK_BYTES         512u
+#define FILES_MAX        1024u
+#define DEVICES_MAX      16u
+#define DIRECTORIES_MAX  2u
+#define TREE_ENTRIES_MAX 100000u
+#define BLOCK_BYTES      512u
 
+/* A file that the job has open for writing. */
 struct file {
 	dev_t device;
-	uint64_t inode;
-	char *path; /* owned; NULL if it has no name */
-	bool exists;
-	uint64_t bytes, earlier_bytes;
-	uint64_t mapped, most_mapped; /* by the job, in the latest walk and in any */
+	uint64_t inode, bytes;
+	bool is_open;
+	bool is_new;   /* younger than the job */
+	bool had_name; /* so other programs may have it open, even once it is deleted */
 };
 
 struct tmpfs_files {
-	const char *workdir; /* NULL unless it is on a tmpfs */
-	uint64_t started_wall_us, workdir_bytes;
-	uint64_t written; /* the most that the job's processes have shown, to any kind of file */
+	const char *directories[DIRECTORIES_MAX]; /* the job's own that are on a tmpfs */
+	uint32_t directory_count;
+	uint64_t started_wall_us, directory_bytes;
 	struct file *items;
 	uint32_t count, capacity;
 	struct {
@@ -47,28 +47,34 @@ struct tmpfs_files {
 	uint32_t device_count;
 };
 
-struct tmpfs_files *tmpfs_files_open(const char *workdir, uint64_t started_wall_us)
+static void add_directory(struct tmpfs_files *f, const char *path)
+{
+	struct statfs fs;
+
+	if (statfs(path, &fs) == 0 && fs.f_type == TMPFS_MAGIC)
+		f->directories[f->directory_count++] = path;
+}
+
+struct tmpfs_files *tmpfs_files_open(const char *workdir, const char *tmpdir,
+				     uint64_t started_wall_us)
 {
 	struct tmpfs_files *f = must_calloc(1, sizeof(*f));
 	/* The kernel's own tmpfs, for memfds and anonymous shared memory, is mounted nowhere. */
 	AUTO_FD memfd = memfd_create("witan", MFD_CLOEXEC);
-	struct statfs fs;
 	struct stat st;
 
 	if (fstat(memfd, &st) == 0) {
 		f->devices[0].number = st.st_dev;
 		f->devices[f->device_count++].is_tmpfs = true;
 	}
-	if (statfs(workdir, &fs) == 0 && fs.f_type == TMPFS_MAGIC)
-		f->workdir = workdir;
+	add_directory(f, workdir);
+	add_directory(f, tmpdir);
 	f->started_wall_us = started_wall_us;
 	return f;
 }
 
 void tmpfs_files_close(struct tmpfs_files *f)
 {
-	for (uint32_t i = 0; i < f->count; i++)
-		free(f->items[i].path);
 	free(f->items);
 	free(f);
 }
@@ -127,10 +133,15 @@ static struct file *find_file(const struct tmpfs_files *f, dev_t device, uint64_
 	return NULL;
 }
 
-static bool is_in_workdir(const struct tmpfs_files *f, const char *path)
+static bool is_in_directory(const struct tmpfs_files *f, const char *path)
 {
-	return f->workdir != NULL && strncmp(path, f->workdir, strlen(f->workdir)) == 0 &&
-	       path[strlen(f->workdir)] == '/';
+	for (uint32_t i = 0; i < f->directory_count; i++) {
+		const size_t length = strlen(f->directories[i]);
+
+		if (strncmp(path, f->directories[i], length) == 0 && path[length] == '/')
+			return true;
+	}
+	return false;
 }
 
 /* Before Linux 5.18, a tmpfs does not record when a file was created. */
@@ -142,27 +153,24 @@ static bool is_new(const struct tmpfs_files *f, const struct statx *st)
 	       f->started_wall_us;
 }
 
-/* Returns NULL if the file is counted with the workdir, or is one too many. */
-static struct file *add_file(struct tmpfs_files *f, const struct statx *st, const char *path)
+static void add_file(struct tmpfs_files *f, const struct statx *st, const char *path)
 {
-	const uint64_t bytes = st->stx_blocks * BLOCK_BYTES;
 	struct file *file = find_file(f, device_of(st), st->stx_ino);
+	const bool has_name = st->stx_nlink > 0;
 
-	if (st->stx_nlink > 0 && is_in_workdir(f, path))
-		return NULL;
+	if (has_name && is_in_directory(f, path))
+		return;
 	if (file == NULL && f->count == FILES_MAX)
-		return NULL;
+		return;
 	if (file == NULL) {
 		GROW(f->items, f->capacity, f->count + 1, 4);
 		file = &f->items[f->count++];
-		*file = (struct file){device_of(st), st->stx_ino,
-				      .earlier_bytes = is_new(f, st) ? 0 : bytes};
+		*file = (struct file){
+			.device = device_of(st), .inode = st->stx_ino, .is_new = is_new(f, st)};
 	}
-	free(file->path);
-	file->path = st->stx_nlink > 0 ? must_strdup(path) : NULL;
-	file->bytes = bytes;
-	file->exists = true;
-	return file;
+	file->bytes = st->stx_blocks * BLOCK_BYTES;
+	file->is_open = true;
+	file->had_name |= has_name;
 }
 
 static void add_descriptor(struct tmpfs_files *f, int32_t pid, int directory, const char *name)
@@ -176,7 +184,7 @@ static void add_descriptor(struct tmpfs_files *f, int32_t pid, int directory, co
 	/* The link's mode shows how the file was opened. */
 	if (fstatat(directory, name, &link, AT_SYMLINK_NOFOLLOW) == 0 && (link.st_mode & S_IWUSR) &&
 	    readlinkat(directory, name, path, sizeof(path) - 1) > 0)
-		(void)add_file(f, &st, path);
+		add_file(f, &st, path);
 }
 
 static void add_descriptors(struct tmpfs_files *f, int32_t pid)
@@ -196,51 +204,25 @@ static void add_descriptors(struct tmpfs_files *f, int32_t pid)
 	procfs_restore_reader(previous);
 }
 
-/* It includes the children that the process has waited for. */
-static uint64_t count_written(int32_t pid)
-{
-	char *io = procfs_read_protected(pid, "io");
-	const char *line = strstr(io, "\nwchar:");
-	const uint64_t bytes = line == NULL ? 0 : strtoull(strchr(line, ':') + 1, NULL, 10);
-
-	free(io);
-	return bytes;
-}
-
 void tmpfs_files_update(struct tmpfs_files *f, const struct procfs_snapshot *processes,
 			const void *mark)
 {
-	uint64_t written = 0;
 	uint32_t kept = 0;
-	struct statx st;
 
-	for (uint32_t i = 0; i < f->count; i++) {
-		struct file *file = &f->items[i];
-
-		file->exists = file->path != NULL &&
-			       stat_same_file(file->path, file->device, file->inode, &st);
-		if (file->exists)
-			file->bytes = st.stx_blocks * BLOCK_BYTES;
-	}
+	for (uint32_t i = 0; i < f->count; i++)
+		f->items[i].is_open = false;
 	for (uint32_t i = 0; i < processes->count; i++)
 		if (processes->items[i].mark == mark)
 			add_descriptors(f, processes->items[i].pid);
-	for (uint32_t i = 0; i < f->count; i++) {
-		if (f->items[i].exists)
+	for (uint32_t i = 0; i < f->count; i++)
+		if (f->items[i].is_open)
 			f->items[kept++] = f->items[i];
-		else
-			free(f->items[i].path);
-	}
 	f->count = kept;
-	for (uint32_t i = 0; f->count > 0 && i < processes->count; i++)
-		if (processes->items[i].mark == mark)
-			written += count_written(processes->items[i].pid);
-	f->written = max_u64(f->written, written);
 }
 
-bool tmpfs_files_has_workdir(const struct tmpfs_files *f)
+bool tmpfs_files_has_directory(const struct tmpfs_files *f)
 {
-	return f->workdir != NULL;
+	return f->directory_count > 0;
 }
 
 static uint64_t measure_tree(const char *path)
@@ -249,7 +231,7 @@ static uint64_t measure_tree(const char *path)
 	FTS *tree = fts_open(roots, FTS_PHYSICAL | FTS_NOCHDIR | FTS_XDEV, NULL);
 	uint64_t bytes = 0;
 
-	for (uint32_t i = 0; tree != NULL && i < WORKDIR_ENTRIES_MAX; i++) {
+	for (uint32_t i = 0; tree != NULL && i < TREE_ENTRIES_MAX; i++) {
 		const FTSENT *entry = fts_read(tree);
 
 		if (entry == NULL)
@@ -264,47 +246,34 @@ static uint64_t measure_tree(const char *path)
 	return bytes;
 }
 
-void tmpfs_files_begin_walk(struct tmpfs_files *f)
+void tmpfs_files_measure_directories(struct tmpfs_files *f)
 {
-	if (f->workdir != NULL)
-		f->workdir_bytes = measure_tree(f->workdir);
-	for (uint32_t i = 0; i < f->count; i++)
-		f->items[i].mapped = 0;
+	f->directory_bytes = 0;
+	for (uint32_t i = 0; i < f->directory_count; i++)
+		f->directory_bytes += measure_tree(f->directories[i]);
 }
 
-uint64_t tmpfs_files_add_mapping(struct tmpfs_files *f, int32_t pid,
-				 const struct shared_mapping *mapping)
+uint64_t tmpfs_files_own_share(struct tmpfs_files *f, int32_t pid,
+			       const struct shared_mapping *mapping)
 {
-	struct file *file = find_file(f, mapping->device, mapping->inode);
+	const struct file *file = find_file(f, mapping->device, mapping->inode);
 	struct statx st;
 
 	if (!is_tmpfs(f, pid, mapping->device))
 		return 0;
-	if (file == NULL && !stat_same_file(mapping->path, mapping->device, mapping->inode, &st))
+	if (file != NULL)
+		return file->is_new && file->had_name ? mapping->share : 0;
+	if (!stat_same_file(mapping->path, mapping->device, mapping->inode, &st))
 		return mapping->share;
-	if (file == NULL)
-		file = add_file(f, &st, mapping->path);
-	if (file != NULL) {
-		file->mapped += mapping->share;
-		file->most_mapped = max_u64(file->most_mapped, file->mapped);
-	}
-	return 0;
+	return is_new(f, &st) && !is_in_directory(f, mapping->path) ? mapping->share : 0;
 }
 
 uint64_t tmpfs_files_bytes(const struct tmpfs_files *f)
 {
-	uint64_t unnamed = 0, named = 0, mapped = 0;
+	uint64_t bytes = f->directory_bytes;
 
-	for (uint32_t i = 0; i < f->count; i++) {
-		const struct file *file = &f->items[i];
-		const uint64_t growth = file->bytes - min_u64(file->earlier_bytes, file->bytes);
-
-		if (file->path == NULL) {
-			unnamed += growth;
-		} else {
-			named += growth;
-			mapped += min_u64(file->most_mapped, growth);
-		}
-	}
-	return f->workdir_bytes + unnamed + min_u64(named, f->written + mapped);
+	for (uint32_t i = 0; i < f->count; i++)
+		if (f->items[i].is_new && !f->items[i].had_name)
+			bytes += f->items[i].bytes;
+	return bytes;
 }

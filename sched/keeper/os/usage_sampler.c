@@ -22,7 +22,7 @@
 #define THREAD_STACK_SIZE (256u << 10)
 
 struct sample {
-	uint64_t memory;
+	uint64_t memory, most_file_pages;
 	uint32_t orphan_count, orphan_capacity;
 	int32_t *orphans;
 };
@@ -103,6 +103,7 @@ static void sample_trees(struct launcher_meter *launcher, struct process_tree *c
 				&probe->source, probe->tree.supervisor != 0 ? launcher : NULL);
 		probe->next = (struct sample){
 			.memory = job_memory_measure(probe->memory, &processes, probe, walk)};
+		probe->next.most_file_pages = job_memory_most_file_pages(probe->memory);
 	}
 	note_orphans(&processes);
 	procfs_snapshot_fini(&processes);
@@ -288,6 +289,15 @@ uint64_t usage_sampler_memory(struct usage_sampler *s, const struct usage_probe 
 {
 	pthread_mutex_lock(&s->lock);
 	const uint64_t bytes = probe->latest.memory;
+
+	pthread_mutex_unlock(&s->lock);
+	return bytes;
+}
+
+uint64_t usage_sampler_most_file_pages(struct usage_sampler *s, const struct usage_probe *probe)
+{
+	pthread_mutex_lock(&s->lock);
+	const uint64_t bytes = probe->latest.most_file_pages;
 
 	pthread_mutex_unlock(&s->lock);
 	return bytes;

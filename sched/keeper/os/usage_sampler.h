@@ -1,6 +1,6 @@
 /* Measures the running jobs' memory (job_memory.h), and keeps their peaks.
  *
- * The kernel's own peaks do not serve: ru_maxrss is that of the largest single process, and it and
+ * The kernel's own peaks are not enough: ru_maxrss is that of the largest single process, and it and
  * memory.peak include file pages. Reading /proc can block on a job's address space, so a thread does
  * the work. It samples young jobs often and old ones rarely, and limits its own CPU time. The keeper
  * asks for a further sample when it has something to decide. */
@@ -29,6 +29,9 @@ bool usage_sampler_refresh(struct usage_sampler *sampler, enum memory_walk walk,
 			   uint64_t timeout_us);
 /* The latest sample in bytes, or 0. */
 uint64_t usage_sampler_memory(struct usage_sampler *sampler, const struct usage_probe *probe);
+/* As job_memory_most_file_pages(). */
+uint64_t usage_sampler_most_file_pages(struct usage_sampler *sampler,
+				       const struct usage_probe *probe);
 /* Release the probe, and return its highest sample in bytes, or 0. */
 uint64_t usage_sampler_remove(struct usage_sampler *sampler, struct usage_probe *probe);
 /* The leader of the tree in which the latest sample saw this orphan, or 0. An orphan that has

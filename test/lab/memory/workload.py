@@ -82,12 +82,12 @@ def copy_on_write() -> Steps:
             yield
 
 
-def written_and_mapped(descriptor: int) -> Steps:
-    """The first 32 MiB are mapped too."""
+def written_and_mapped(descriptor: int, mapped_mib: int = 32) -> Steps:
+    """The start of the file is mapped too."""
     held = []
     for start in itertools.count(0, STEP):
         append(descriptor)
-        if start < 32 * MIB:
+        if start < mapped_mib * MIB:
             held.append(fill(mmap.mmap(descriptor, STEP, offset=start)))
         yield
 
@@ -96,8 +96,16 @@ def memfd() -> Steps:
     return written_and_mapped(os.memfd_create("held"))
 
 
-def tmpfs() -> Steps:
-    return written_and_mapped(os.open(SHM / f"{sys.argv[2]}-{os.getpid()}", os.O_RDWR | os.O_CREAT))
+def deleted_tmpfs() -> Steps:
+    return written_and_mapped(os.open(SHM, os.O_RDWR | os.O_TMPFILE))
+
+
+def tmpfs(mapped_mib: int = 32) -> Steps:
+    return written_and_mapped(os.open(SHM / f"{sys.argv[2]}-{os.getpid()}", os.O_RDWR | os.O_CREAT), mapped_mib)
+
+
+def mapped_tmpfs() -> Steps:
+    return tmpfs(mapped_mib=sys.maxsize)
 
 
 def closed_files() -> Steps:
@@ -106,6 +114,11 @@ def closed_files() -> Steps:
         append(descriptor)
         os.close(descriptor)
         yield
+
+
+def closed_temporary_files() -> Steps:
+    os.chdir(os.environ["WITAN_TMPDIR"])
+    return closed_files()
 
 
 def used_by(cgroup: Path) -> int:
