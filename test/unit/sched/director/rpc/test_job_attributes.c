@@ -56,6 +56,17 @@ static const char *shown_for_step(const struct job_step *step, const char *name)
 	return text;
 }
 
+static bool is_internal(const char *name)
+{
+	static const char *const names[] = {"optional_downloads", "terminal", "awaits_pulls",
+					    "input_session", "input_withheld"};
+
+	for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++)
+		if (strcmp(name, names[i]) == 0)
+			return true;
+	return false;
+}
+
 static void check_scalar(const struct job_attribute *a)
 {
 	struct job job = {0};
@@ -72,12 +83,12 @@ static void check_scalar(const struct job_attribute *a)
 	const char *value =
 		a->scope == OF_JOB ? shown(&job, a->name, true) : shown_for_step(&step, a->name);
 
-	if (strcmp(a->name, "optional_downloads") == 0)
+	if (is_internal(a->name))
 		assert_string_equal(value, "");
 	else if (a->type == ATTRIBUTE_TEXT)
-		assert_string_equal(value, strcmp(a->name, "terminal") == 0 ? "" : "a=b");
+		assert_string_equal(value, "a=b");
 	else if (a->type == ATTRIBUTE_BOOL)
-		assert_string_equal(value, strcmp(a->name, "awaits_pulls") == 0 ? "" : "yes");
+		assert_string_equal(value, "yes");
 	else if (a->choices)
 		assert_string_equal(value, a->choices[number]);
 	else if (!job_attribute_parse(a, value, &parsed, &expected) || parsed != number)
