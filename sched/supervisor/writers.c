@@ -1,6 +1,8 @@
-/* A process is writing if it has a result open for writing, or reads a pipe whose writers have ended,
- * like the compressor in `cmd > >(gzip >out.gz)`. The wait covers its whole tree, whose script may go
- * on to rename the file.
+/* A process is writing if it has a result open for writing. The wait covers its whole tree, whose
+ * script may go on to rename the file.
+ *
+ * It also covers a process that holds a pipe whose writers have ended, like sort in
+ * `cmd > >(sort -o out)`. Any process may have inherited such a pipe, so that alone fails no job.
  *
  * A process that the command has only just started, as in `cmd >out &`, first gets to open its files.
  *
@@ -31,7 +33,7 @@
 struct descendant {
 	pid_t pid;
 	pid_t root; /* the child of this process that it descends from, or is */
-	bool is_daemon, is_writing;
+	bool is_daemon, is_writing, has_ended_pipe;
 	char name[32];
 };
 
@@ -91,7 +93,7 @@ static void scan_descriptor(struct scan *scan, size_t index, int directory, cons
 		scan->files[scan->file_count++] =
 			(struct open_file){file.st_dev, file.st_ino, index};
 	} else if (S_ISFIFO(file.st_mode) && !is_writable && !process->is_daemon) {
-		process->is_writing |= pipe_has_ended(directory, name);
+		process->has_ended_pipe |= pipe_has_ended(directory, name);
 	}
 }
 
@@ -186,15 +188,25 @@ static bool has_writer(const struct scan *scan)
 	return false;
 }
 
+static bool has_awaited_process(const struct scan *scan)
+{
+	for (size_t i = 0; i < scan->count; i++)
+		if (scan->processes[i].has_ended_pipe)
+			return true;
+	return has_writer(scan);
+}
+
 static void end_tree(struct scan *scan, pid_t root, int status)
 {
 	for (size_t i = 0; i < scan->count; i++) {
 		struct descendant *process = &scan->processes[i];
 
-		if (process->root != root || !process->is_writing)
+		if (process->root != root)
 			continue;
-		process->is_writing = false;
-		if (!WIFSIGNALED(status))
+		const bool was_writing = process->is_writing;
+
+		process->is_writing = process->has_ended_pipe = false;
+		if (!was_writing || !WIFSIGNALED(status))
 			continue;
 		scan->has_killed_writer = true;
 		report("%s (pid %d) was killed by signal %d while it was writing a result",
@@ -215,7 +227,7 @@ static bool await_trees(struct scan *scan, uint64_t deadline_us)
 
 		for (pid_t pid; (pid = waitpid(-1, &status, WNOHANG)) > 0;)
 			end_tree(scan, pid, status);
-		if (!has_writer(scan))
+		if (!has_awaited_process(scan))
 			return true;
 		(void)sigtimedwait(&child_exit, NULL,
 				   &(struct timespec){(time_t)(left_us / 1000000),
@@ -257,7 +269,7 @@ bool writers_await(struct bytes patterns, result_lister *list_results, uint64_t 
 
 	await_starts(deadline_us);
 	scan_init(&scan, patterns, list_results);
-	while (has_time && has_writer(&scan)) {
+	while (has_time && has_awaited_process(&scan)) {
 		has_time = await_trees(&scan, deadline_us);
 		has_killed_writer |= scan.has_killed_writer;
 		scan_fini(&scan);
