@@ -1,9 +1,11 @@
 /* Reads /proc/PID/status and /proc/PID/smaps (proc(5)). */
 #include "sched/keeper/os/job_memory.h"
 
+#include <linux/kcmp.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/syscall.h>
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
@@ -102,13 +104,23 @@ uint64_t process_memory_mapped(int32_t pid)
 	return member.anonymous + member.shared;
 }
 
+/* The kernel does not compare the processes of another user, nor in many containers. */
+static bool has_same_memory(const struct procfs_process *child, const struct procfs_process *parent)
+{
+	const long order = syscall(SYS_kcmp, child->pid, parent->pid, KCMP_VM, 0ul, 0ul);
+
+	if (order >= 0)
+		return order == 0;
+	return child->fault_count < VFORK_FAULTS_MAX && parent->resident == child->resident;
+}
+
 static void update_member(struct member *member, const struct member *earlier,
 			  const struct procfs_process *parent)
 {
 	const struct procfs_process *process = &member->process;
 
-	member->borrows_memory = process->is_forked && process->fault_count < VFORK_FAULTS_MAX &&
-				 parent != NULL && parent->resident == process->resident;
+	member->borrows_memory =
+		process->is_forked && parent != NULL && has_same_memory(process, parent);
 	read_counters(member);
 	if (earlier != NULL && earlier->process.start_ticks == process->start_ticks &&
 	    earlier->process.is_forked == process->is_forked) {
@@ -299,8 +311,12 @@ static void update_files(struct job_memory *m, const struct procfs_snapshot *pro
 			 const void *mark)
 {
 	const uint64_t started_us = clock_read_us(CLOCK_THREAD_CPUTIME_ID);
+	const uint64_t earlier_bytes = tmpfs_files_bytes(m->files);
 
 	tmpfs_files_update(m->files, processes, mark);
+	/* The last walk may have counted a new file as a mapping, so it no longer holds. */
+	if (tmpfs_files_bytes(m->files) != earlier_bytes)
+		m->walked.activity = (struct activity){0};
 	add_up(m);
 	m->files_rested_us = clock_now_us() +
 			     (clock_read_us(CLOCK_THREAD_CPUTIME_ID) - started_us) * REST_FACTOR;

@@ -253,6 +253,17 @@ void tmpfs_files_measure_directories(struct tmpfs_files *f)
 		f->directory_bytes += measure_tree(f->directories[i]);
 }
 
+/* A container has other paths for the files in those directories, which are counted already. */
+static bool holds_directory(const struct tmpfs_files *f, dev_t device)
+{
+	struct stat st;
+
+	for (uint32_t i = 0; i < f->directory_count; i++)
+		if (stat(f->directories[i], &st) == 0 && st.st_dev == device)
+			return true;
+	return false;
+}
+
 uint64_t tmpfs_files_own_share(struct tmpfs_files *f, int32_t pid,
 			       const struct shared_mapping *mapping)
 {
@@ -264,7 +275,7 @@ uint64_t tmpfs_files_own_share(struct tmpfs_files *f, int32_t pid,
 	if (file != NULL)
 		return file->is_new && file->had_name ? mapping->share : 0;
 	if (!stat_same_file(mapping->path, mapping->device, mapping->inode, &st))
-		return mapping->share;
+		return holds_directory(f, mapping->device) ? 0 : mapping->share;
 	return is_new(f, &st) && !is_in_directory(f, mapping->path) ? mapping->share : 0;
 }
 
