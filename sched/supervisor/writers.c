@@ -2,7 +2,7 @@
  * script may go on to rename the file.
  *
  * It also covers a process that holds a pipe whose writers have ended, like sort in
- * `cmd > >(sort -o out)`. Any process may have inherited such a pipe, so that alone fails no job.
+ * `cmd > >(sort -o out)`. Any process may have inherited such a pipe, so it fails the job only if it is killed.
  *
  * A process that the command has only just started, as in `cmd >out &`, first gets to open its files.
  *
@@ -203,7 +203,8 @@ static void end_tree(struct scan *scan, pid_t root, int status)
 
 		if (process->root != root)
 			continue;
-		const bool was_writing = process->is_writing;
+		/* It may have opened a result since the scan. */
+		const bool was_writing = process->is_writing || process->has_ended_pipe;
 
 		process->is_writing = process->has_ended_pipe = false;
 		if (!was_writing || !WIFSIGNALED(status))

@@ -3,6 +3,7 @@
 
 #include <dirent.h>
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <fts.h>
 #include <limits.h>
 #include <linux/magic.h>
@@ -272,10 +273,16 @@ uint64_t tmpfs_files_own_share(struct tmpfs_files *f, int32_t pid,
 
 	if (!is_tmpfs(f, pid, mapping->device))
 		return 0;
+	const bool is_reachable =
+		stat_same_file(mapping->path, mapping->device, mapping->inode, &st);
+	const bool is_deleted = fnmatch("* (deleted)", mapping->path, 0) == 0;
+
+	if (!is_reachable && !is_deleted && holds_directory(f, mapping->device))
+		return 0;
 	if (file != NULL)
 		return file->is_new && file->had_name ? mapping->share : 0;
-	if (!stat_same_file(mapping->path, mapping->device, mapping->inode, &st))
-		return holds_directory(f, mapping->device) ? 0 : mapping->share;
+	if (!is_reachable)
+		return mapping->share;
 	return is_new(f, &st) && !is_in_directory(f, mapping->path) ? mapping->share : 0;
 }
 
