@@ -204,6 +204,30 @@ static bool write_results(struct submitted_files *files, struct earlier_results 
 	return ok;
 }
 
+struct replaceable_search {
+	struct rewrites *rewrites;
+	struct name_set earlier;
+};
+
+static void add_if_replaceable(void *context, const char *name)
+{
+	struct replaceable_search *search = context;
+
+	if (name_set_excludes(&search->earlier, name, false))
+		rewrites_add_replaceable(search->rewrites, name);
+}
+
+static void watch_replaceable(struct rewrites *rewrites, const struct earlier_results *earlier,
+			      struct bytes patterns)
+{
+	struct replaceable_search search = {.rewrites = rewrites};
+
+	name_set_init(&search.earlier);
+	earlier_results_list(earlier, &search.earlier);
+	list_result_names(patterns, COPY_NO_LINKS, add_if_replaceable, &search);
+	name_set_fini(&search.earlier);
+}
+
 /* Remember what matches the required patterns before the command starts. */
 static void record_old_files(struct submitted_files *files)
 {
@@ -216,7 +240,7 @@ static void record_old_files(struct submitted_files *files)
 	const bool is_resumed = plan->checkpoint && fcntl(FILES_RESTORE_FD, F_GETFD) >= 0;
 
 	if (files->earlier.file && is_unpacked)
-		rewrites_watch_replaceable(rewrites, &files->earlier, plan->download);
+		watch_replaceable(rewrites, &files->earlier, plan->download);
 	for (struct bytes rest = plan->required; rest.len > 0;) {
 		const struct bytes pattern = bytes_split(rest, '\n', &rest);
 

@@ -218,14 +218,14 @@ static bool add_symlink(struct creator *c, const FTSENT *file, const char *name)
 		return read_failed(c, file->fts_path, errno);
 	c->entry.target[len] = '\0';
 	describe(c, TAR_LINK, name, file->fts_statp);
-	struct output_check *check = c->archive.check;
+	tar_entry_observer *const on_entry = c->archive.on_entry;
 
 	/* A link that leads nowhere is saved, but does not count as the output of a download path. */
-	if (check && access(file->fts_path, F_OK) != 0)
-		c->archive.check = NULL;
+	if (on_entry && access(file->fts_path, F_OK) != 0)
+		c->archive.on_entry = NULL;
 	const bool ok = write_header(c);
 
-	c->archive.check = check;
+	c->archive.on_entry = on_entry;
 	return ok;
 }
 
@@ -713,6 +713,11 @@ static bool add_changed_results(struct creator *c, const struct result_sources *
 	return add_earlier_results(c, sources) && add_results(c, sources->patterns);
 }
 
+static void add_to_check(void *check, const struct tar_entry *entry)
+{
+	output_check_add(check, entry);
+}
+
 bool create_results(struct results_writer *writer, const struct result_sources *sources,
 		    struct results_summary *out)
 {
@@ -724,7 +729,8 @@ bool create_results(struct results_writer *writer, const struct result_sources *
 	output_check_init(&check, sources->required, sources->evidence, sources->uploaded);
 	creator_init(&c, (struct tar_writer){.write = results_writer_append,
 					     .context = writer,
-					     .check = &check});
+					     .on_entry = add_to_check,
+					     .entry_context = &check});
 	bool ok = add_changed_results(&c, sources);
 
 	if (ok) {

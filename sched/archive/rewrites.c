@@ -12,7 +12,6 @@
 #include "core/base/limits.h"
 #include "core/base/must.h"
 #include "sched/archive/chunk_store.h"
-#include "sched/archive/create.h"
 #include "sched/archive/digest.h"
 
 /* Unless the files are replaceable. All processes of the user share the kernel's limit. */
@@ -105,28 +104,9 @@ void rewrites_add(void *rewrites, const char *name)
 	add_file(rewrites, name, false);
 }
 
-struct search {
-	struct rewrites *rewrites;
-	struct name_set earlier;
-};
-
-static void add_if_replaceable(void *context, const char *name)
+void rewrites_add_replaceable(struct rewrites *r, const char *name)
 {
-	struct search *search = context;
-
-	if (name_set_excludes(&search->earlier, name, false))
-		add_file(search->rewrites, name, true);
-}
-
-void rewrites_watch_replaceable(struct rewrites *r, const struct earlier_results *earlier,
-				struct bytes patterns)
-{
-	struct search search = {.rewrites = r};
-
-	name_set_init(&search.earlier);
-	earlier_results_list(earlier, &search.earlier);
-	list_result_names(patterns, COPY_NO_LINKS, add_if_replaceable, &search);
-	name_set_fini(&search.earlier);
+	add_file(r, name, true);
 }
 
 static bool have_same_size_and_mtime(const struct file_version *a, const struct file_version *b)

@@ -5,7 +5,6 @@
  * compared with earlier times of the same file. */
 #pragma once
 
-#include "sched/archive/earlier_results.h"
 #include "sched/archive/uploaded.h"
 
 struct rewrites;
@@ -15,9 +14,8 @@ struct rewrites *rewrites_create(bool is_remote);
 
 /* Call these two before the command starts, in this order. */
 
-/* Watch the files that an earlier attempt's result would replace. */
-void rewrites_watch_replaceable(struct rewrites *rewrites, const struct earlier_results *earlier,
-				struct bytes patterns);
+/* Watch a file that an earlier attempt's result would replace. */
+void rewrites_add_replaceable(struct rewrites *rewrites, const char *name);
 /* Record a file, link or directory. `rewrites` is a struct rewrites. */
 void rewrites_add(void *rewrites, const char *name);
 

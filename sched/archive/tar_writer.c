@@ -66,8 +66,8 @@ bool tar_writer_begin_entry(struct tar_writer *w, struct tar_entry *entry,
 	entry->stored_size = entry->is_sparse ? encode_ranges(ranges, &list) : entry->size;
 	entry->stored_size += tar_padded_size(list.len);
 	tar_entry_encode(entry, &headers);
-	if (w->check)
-		output_check_add(w->check, entry);
+	if (w->on_entry)
+		w->on_entry(w->entry_context, entry);
 	if (!tar_writer_finish_entry(w) || !append(w, buffer_bytes(&headers)))
 		return false;
 	w->entry_end = w->position + tar_padded_size(entry->stored_size);

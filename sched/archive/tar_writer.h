@@ -2,8 +2,9 @@
  * callback has reported, every call fails. */
 #pragma once
 
-#include "sched/archive/output_check.h"
 #include "sched/proto/files/tar_header.h"
+
+typedef void tar_entry_observer(void *context, const struct tar_entry *entry);
 
 /* A part of a sparse file that holds data. */
 struct tar_range {
@@ -20,7 +21,8 @@ struct tar_ranges {
 struct tar_writer {
 	bool (*write)(void *context, struct bytes data);
 	void *context;
-	struct output_check *check; /* if set, it is told of each entry */
+	tar_entry_observer *on_entry; /* optional */
+	void *entry_context;
 	/* UPGRADE_FROM(0.6.0): delete this start of the last block; see gaps_note.h. */
 	struct bytes end_note;
 	uint64_t position;
