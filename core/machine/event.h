@@ -181,14 +181,15 @@ struct event {
 			int32_t status;    /* as from waitpid */
 			uint64_t out_size; /* bytes written to stdout */
 			uint64_t err_size;
-			uint64_t cpu_us;          /* user and system time */
-			uint64_t peak_memory;     /* bytes */
-			bool oom_killed;          /* it was killed for the memory that it took */
-			bool is_short_of_memory;  /* it was killed because the worker's ran out */
-			bool setup_failed;        /* see START_FAULT_SETUP */
-			bool has_timed_out;       /* see COMMAND_TIMED_OUT */
-			uint64_t missing_outputs; /* with the next three: a struct output_gaps */
-			uint64_t unwritten_outputs;
+			uint64_t cpu_us;         /* user and system time */
+			uint64_t peak_memory;    /* bytes */
+			bool oom_killed;         /* it was killed for the memory that it took */
+			bool is_short_of_memory; /* it was killed because the worker's ran out */
+			bool setup_failed;       /* see START_FAULT_SETUP */
+			bool has_timed_out;      /* see COMMAND_TIMED_OUT */
+			struct bytes
+				missing_outputs; /* with the next three: a struct output_gaps */
+			struct bytes unwritten_outputs;
 			bool has_incomplete_outputs, has_measured_outputs;
 			bool awaits_packer; /* an EVENT_SPAWNED for its slot follows */
 			/* Where its result files stay, because they could not be packed; or NULL. */

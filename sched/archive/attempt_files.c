@@ -39,6 +39,7 @@ struct submitted_files {
 	struct earlier_results earlier;
 	bool is_lasting; /* see LASTING_VARIABLE */
 	struct write_evidence evidence;
+	struct results_summary saved; /* backs the gaps that save_results() returns */
 };
 
 static struct submitted_files submitted; /* a process has one attempt */
@@ -197,11 +198,13 @@ static bool write_results(struct submitted_files *files, struct earlier_results 
 		ok = report("cannot save the result files: %s", strerror(errno));
 	uploaded_files_fini(&uploaded);
 	results_writer_close(writer);
-	if (ok)
-		*gaps = summary.gaps;
-	else
+	if (!ok) {
 		(void)!ftruncate(FILES_RESULTS_FD, 0);
-	return ok;
+		return false;
+	}
+	files->saved = summary;
+	*gaps = results_summary_gaps(&files->saved);
+	return true;
 }
 
 struct replaceable_search {

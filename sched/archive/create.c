@@ -718,6 +718,14 @@ static void add_to_check(void *check, const struct tar_entry *entry)
 	output_check_add(check, entry);
 }
 
+struct output_gaps results_summary_gaps(const struct results_summary *summary)
+{
+	return (struct output_gaps){.missing = pattern_set_bitmap(&summary->missing),
+				    .is_incomplete = summary->is_incomplete,
+				    .is_measured = true,
+				    .unwritten = pattern_set_bitmap(&summary->unwritten)};
+}
+
 bool create_results(struct results_writer *writer, const struct result_sources *sources,
 		    struct results_summary *out)
 {
@@ -740,11 +748,12 @@ bool create_results(struct results_writer *writer, const struct result_sources *
 		ok = c.uploaded->count == 0 || add_results(&c, sources->patterns);
 	}
 	out->has_unreadable = c.incomplete;
-	out->gaps = output_check_gaps(&check);
-	out->gaps.is_incomplete = sources->has_unfinished_files || c.has_changing_file ||
-				  sources->earlier.is_incomplete;
+	out->missing = unmatched_patterns_set(&check.missing);
+	out->unwritten = unmatched_patterns_set(&check.unwritten);
+	out->is_incomplete = sources->has_unfinished_files || c.has_changing_file ||
+			     sources->earlier.is_incomplete;
 	if (sources->notes_gaps)
-		c.archive.end_note = gaps_note_encode(out->gaps, note);
+		c.archive.end_note = gaps_note_encode(results_summary_gaps(out), note);
 	output_check_fini(&check);
 	return creator_finish(&c, ok);
 }

@@ -44,8 +44,12 @@ struct result_sources {
 struct results_summary {
 	uint64_t changed_size; /* the unchanged files come last, after so many bytes */
 	bool has_unreadable;   /* such files are reported and left out */
-	struct output_gaps gaps;
+	struct pattern_set missing, unwritten; /* these three are as in struct output_gaps */
+	bool is_incomplete;
 };
+
+/* The result borrows from `summary`. */
+struct output_gaps results_summary_gaps(const struct results_summary *summary);
 
 /* Archive whatever matches the patterns. */
 bool create_results(struct results_writer *writer, const struct result_sources *sources,

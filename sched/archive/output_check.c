@@ -37,10 +37,3 @@ void output_check_add(struct output_check *check, const struct tar_entry *entry)
 	if (unmatched_patterns_match(&check->unwritten, entry->name) && is_written(check, entry))
 		unmatched_patterns_remove(&check->unwritten, entry->name);
 }
-
-struct output_gaps output_check_gaps(const struct output_check *check)
-{
-	return (struct output_gaps){.missing = unmatched_patterns_bits(&check->missing),
-				    .unwritten = unmatched_patterns_bits(&check->unwritten),
-				    .is_measured = true};
-}

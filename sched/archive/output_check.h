@@ -4,7 +4,6 @@
 
 #include "sched/archive/unmatched_patterns.h"
 #include "sched/proto/files/tar_header.h"
-#include "sched/proto/results/output_gaps.h"
 
 struct uploaded_files;
 
@@ -28,4 +27,3 @@ void output_check_init(struct output_check *check, struct bytes required,
 		       struct write_evidence evidence, const struct uploaded_files *uploaded);
 void output_check_fini(struct output_check *check);
 void output_check_add(struct output_check *check, const struct tar_entry *entry);
-struct output_gaps output_check_gaps(const struct output_check *check);

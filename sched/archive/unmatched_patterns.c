@@ -7,7 +7,6 @@
 #include "core/base/must.h"
 #include "sched/proto/files/job_files.h"
 #include "sched/proto/files/path_pattern.h"
-#include "sched/proto/results/output_gaps.h"
 
 struct unmatched_pattern {
 	const char *text;
@@ -28,8 +27,8 @@ void unmatched_patterns_init(struct unmatched_patterns *unmatched, struct bytes 
 	for (uint32_t index = 0; index < count; index++) {
 		const char *text = strsep(&rest, "\n");
 
-		/* The job's directory exists even if it is empty. */
-		if (strcmp(text, ".") != 0)
+		/* The job's directory exists even if it is empty. No client sends an empty pattern. */
+		if (strcmp(text, ".") != 0 && index < 8 * PATTERN_SET_SIZE_MAX)
 			unmatched->items[unmatched->count++] =
 				(struct unmatched_pattern){text, index};
 	}
@@ -59,11 +58,11 @@ void unmatched_patterns_remove(struct unmatched_patterns *unmatched, const char 
 	unmatched->count = kept;
 }
 
-uint64_t unmatched_patterns_bits(const struct unmatched_patterns *unmatched)
+struct pattern_set unmatched_patterns_set(const struct unmatched_patterns *unmatched)
 {
-	uint64_t bits = 0;
+	struct pattern_set set = {0};
 
 	for (uint32_t i = 0; i < unmatched->count; i++)
-		bits |= output_gaps_bit(unmatched->items[i].index);
-	return bits;
+		pattern_set_add(&set, unmatched->items[i].index);
+	return set;
 }

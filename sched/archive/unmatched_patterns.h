@@ -2,6 +2,7 @@
 #pragma once
 
 #include "core/base/bytes.h"
+#include "sched/proto/results/output_gaps.h"
 
 struct unmatched_patterns {
 	char *text; /* the patterns, each followed by a NUL */
@@ -15,5 +16,4 @@ void unmatched_patterns_fini(struct unmatched_patterns *unmatched);
 bool unmatched_patterns_match(const struct unmatched_patterns *unmatched, const char *name);
 /* Remove those that match an entry's name. */
 void unmatched_patterns_remove(struct unmatched_patterns *unmatched, const char *name);
-/* As `missing` in struct output_gaps. */
-uint64_t unmatched_patterns_bits(const struct unmatched_patterns *unmatched);
+struct pattern_set unmatched_patterns_set(const struct unmatched_patterns *unmatched);

@@ -136,6 +136,17 @@ static bool has_saved_nothing(const struct attempt_report *report)
 	       (report->signal == SIGKILL || report->code == EXIT_RUN_FAILED);
 }
 
+/* Only a job that was admitted without counting these bytes can lack the room. */
+static struct output_gaps gaps_that_fit(const struct job_spec *spec, struct output_gaps gaps)
+{
+	const size_t room = job_spec_size(spec) <= JOB_SIZE_MAX
+				    ? PATTERN_SET_SIZE(spec->exec_options.files.download.len)
+				    : 0;
+
+	gaps.missing.len = MIN(gaps.missing.len, room);
+	return gaps;
+}
+
 static struct step_result step_result_of(const struct job *job, const struct attempt_report *report)
 {
 	struct step_result result = {.state = report->code == 0 && report->signal == 0 &&
@@ -149,7 +160,7 @@ static struct step_result step_result_of(const struct job *job, const struct att
 				     .ended_us = report->ended_wall_us,
 				     .out_size = report->out_size,
 				     .err_size = report->err_size,
-				     .gaps = report->gaps};
+				     .gaps = gaps_that_fit(&job->spec, report->gaps)};
 
 	if (job->tracks_results && job->is_step_view && !job_step_has_own_placement(job, job->step))
 		result.last_attempt = job->last_attempt;

@@ -55,6 +55,12 @@ struct job_results {
 	struct unpacked_files unpacked;
 };
 
+/* Of the attempts whose files outlast them; see output_verdict.h. */
+struct job_writes {
+	bool is_measured;
+	struct pattern_set unwritten;
+};
+
 struct job {
 	struct id id;
 	enum job_state state;
@@ -88,9 +94,7 @@ struct job {
 	uint64_t results_kept_until_us;
 	struct job_results results;
 	struct job_checkpoint checkpoint;
-	/* Of the attempts whose files outlast them; see output_verdict.h. Only `is_measured` and
-	 * `unwritten` are used. */
-	struct output_gaps writes;
+	struct job_writes writes;
 
 	/* Result of the latest attempt. */
 	int32_t exit_code;

@@ -12,7 +12,7 @@
 #define UNWRITTEN_PREFIX "it did not write "
 #define UNWRITTEN_ADVICE "; to accept an old file, use --download-optional"
 /* Leaves room for the number of the other paths. */
-#define NAMES_END_MAX (JOB_REASON_MAX - sizeof("... and 9999 or more others"))
+#define NAMES_END_MAX (JOB_REASON_MAX - sizeof("... and 9999 more"))
 
 /* Otherwise each attempt begins in a new directory, and only the last one counts. */
 static bool combines_attempts(const struct job *job)
@@ -35,7 +35,7 @@ void output_verdict_add_attempt(struct job *job, struct output_gaps gaps, bool h
 	const bool keeps_directory =
 		job->spec.directory[0] != '\0' ||
 		(job_has_shared_workdir(job) && !job_step_has_own_placement(job, job->step));
-	struct output_gaps *writes = &job->writes;
+	struct job_writes *writes = &job->writes;
 
 	job->gaps = gaps;
 	if (!combines_attempts(job) || (!has_succeeded && !keeps_directory))
@@ -43,27 +43,28 @@ void output_verdict_add_attempt(struct job *job, struct output_gaps gaps, bool h
 	/* A step that has succeeded without a measurement may have written anything. */
 	if (!gaps.is_measured) {
 		if (has_succeeded)
-			writes->unwritten = 0;
+			writes->unwritten = (struct pattern_set){0};
 	} else if (!writes->is_measured) {
 		writes->is_measured = true;
-		writes->unwritten = has_other_succeeded_step(job) ? 0 : gaps.unwritten;
+		if (!has_other_succeeded_step(job))
+			pattern_set_assign(&writes->unwritten, gaps.unwritten);
 	} else {
-		/* Each attempt may have written another of the patterns that share the last bit. */
-		writes->unwritten &= gaps.unwritten & ~output_gaps_bit(OUTPUT_GAPS_SHARED_INDEX);
+		pattern_set_intersect(&writes->unwritten, gaps.unwritten);
 	}
 }
 
 void output_verdict_start_over(struct job *job)
 {
 	if (job->spec.directory[0] == '\0')
-		job->writes = (struct output_gaps){0};
+		job->writes = (struct job_writes){0};
 }
 
-static struct output_gaps combine_steps(const struct job *job)
+/* The result borrows from `missing`, which begins empty. */
+static struct output_gaps combine_steps(const struct job *job, struct pattern_set *missing)
 {
 	struct result_source sources[STEPS_MAX];
 	struct step_result results[STEPS_MAX];
-	struct output_gaps gaps = {.missing = UINT64_MAX};
+	struct output_gaps gaps = {0};
 	struct job succeeded = *job;
 	uint32_t archive_count = 0;
 
@@ -74,15 +75,14 @@ static struct output_gaps combine_steps(const struct job *job)
 
 		if (result->saved_nothing)
 			continue;
-		gaps.missing &= result->gaps.missing;
+		if (archive_count == 0)
+			pattern_set_assign(missing, result->gaps.missing);
+		else
+			pattern_set_intersect(missing, result->gaps.missing);
 		gaps.is_incomplete |= result->gaps.is_incomplete;
 		archive_count++;
 	}
-	if (archive_count == 0)
-		return (struct output_gaps){0};
-	/* Each archive may lack another of the patterns that share this bit. Readers check those. */
-	if (archive_count > 1)
-		gaps.missing &= ~output_gaps_bit(OUTPUT_GAPS_SHARED_INDEX);
+	gaps.missing = pattern_set_bitmap(missing);
 	return gaps;
 }
 
@@ -105,32 +105,31 @@ static bool append_name(char reason[JOB_REASON_MAX], size_t end_max, struct byte
 	return true;
 }
 
-static void name_paths(const char *prefix, struct bytes patterns, uint64_t missing,
+/* Returns false, and leaves `reason` alone, if the bitmap has none of the patterns. */
+static bool name_paths(const char *prefix, struct bytes patterns, struct bytes bitmap,
 		       const char *suffix, char reason[JOB_REASON_MAX])
 {
-	const bool has_later = missing & output_gaps_bit(OUTPUT_GAPS_SHARED_INDEX);
-	uint32_t named_count = 0, other_count = has_later;
+	uint32_t named_count = 0, other_count = 0;
 
-	snprintf(reason, JOB_REASON_MAX, "%s", prefix);
-	for (uint32_t i = 0; i < OUTPUT_GAPS_SHARED_INDEX && patterns.len > 0; i++) {
+	for (uint32_t i = 0; patterns.len > 0; i++) {
 		const struct bytes pattern = bytes_split(patterns, '\n', &patterns);
 
-		if (!(missing & output_gaps_bit(i)))
+		if (!pattern_bitmap_has(bitmap, i))
 			continue;
+		if (named_count == 0)
+			snprintf(reason, JOB_REASON_MAX, "%s", prefix);
 		if (append_name(reason, NAMES_END_MAX - strlen(suffix), pattern, named_count == 0))
 			named_count++;
 		else
 			other_count++;
 	}
 	if (named_count == 0)
-		text_append(reason, JOB_REASON_MAX, "a download path after the first %u",
-			    OUTPUT_GAPS_SHARED_INDEX);
-	else if (has_later)
-		text_append(reason, JOB_REASON_MAX, " and %u or more others", other_count);
-	else if (other_count > 0)
+		return false;
+	if (other_count > 0)
 		text_append(reason, JOB_REASON_MAX, " and %u more", other_count);
 	text_append(reason, JOB_REASON_MAX, "%s", suffix);
 	text_sanitize(reason, false);
+	return true;
 }
 
 bool output_verdict_is_whole(const struct job *job, char reason[JOB_REASON_MAX])
@@ -141,22 +140,19 @@ bool output_verdict_is_whole(const struct job *job, char reason[JOB_REASON_MAX])
 	/* Whoever skips every step has chosen to do without the results. */
 	if (patterns.len == 0 || job_next_step(job, 0) == step_count)
 		return true;
-	const struct output_gaps gaps = step_count > 1 ? combine_steps(job) : job->gaps;
+	struct pattern_set missing = {0};
+	const struct output_gaps gaps = step_count > 1 ? combine_steps(job, &missing) : job->gaps;
 
-	if (gaps.missing != 0) {
-		name_paths(MISSING_PREFIX, patterns, gaps.missing, "", reason);
+	if (name_paths(MISSING_PREFIX, patterns, gaps.missing, "", reason))
 		return false;
-	}
 	if (gaps.is_incomplete) {
 		snprintf(reason, JOB_REASON_MAX,
 			 "its result files are incomplete; its stderr says why");
 		return false;
 	}
-	const uint64_t unwritten = combines_attempts(job) ? job->writes.unwritten : gaps.unwritten;
+	const struct bytes unwritten = combines_attempts(job)
+					       ? pattern_set_bitmap(&job->writes.unwritten)
+					       : gaps.unwritten;
 
-	if (unwritten != 0) {
-		name_paths(UNWRITTEN_PREFIX, patterns, unwritten, UNWRITTEN_ADVICE, reason);
-		return false;
-	}
-	return true;
+	return !name_paths(UNWRITTEN_PREFIX, patterns, unwritten, UNWRITTEN_ADVICE, reason);
 }

@@ -61,6 +61,7 @@ struct slot {
 	struct keeper_exit result; /* without its reason's text, because slots move */
 	char reason[REASON_SIZE];
 	char *unpacked_directory; /* owned; ENDED: as in struct keeper_exit, or NULL */
+	struct owned_gaps gaps;   /* instead of those in `result` */
 };
 
 struct keeper {
@@ -143,6 +144,8 @@ void keeper_send_exited(struct keeper *k, const struct slot *slot, struct outbox
 void keeper_send_refused(struct keeper *k, struct attempt attempt, enum end_reason reason,
 			 const char *text, struct outbox *outbox);
 void keeper_send_inventory(struct keeper *k, struct outbox *outbox);
+/* Keep the gaps of an EVENT_EXITED. */
+void slot_set_gaps(struct slot *slot, const struct event *event);
 /* Hold the slot's result until it is acknowledged, and send it. `unpacked_directory` may be NULL. */
 void slot_end(struct keeper *k, struct slot *slot, const char *unpacked_directory, uint64_t now_us,
 	      struct outbox *outbox);

@@ -31,8 +31,10 @@ void keeper_close(struct keeper *k)
 {
 	if (k == NULL)
 		return;
-	for (uint32_t i = 0; i < k->slot_capacity; i++)
+	for (uint32_t i = 0; i < k->slot_capacity; i++) {
 		free(k->slots[i].unpacked_directory);
+		owned_gaps_fini(&k->slots[i].gaps);
+	}
 	free(k->slots);
 	free(k);
 }
@@ -112,6 +114,7 @@ static void handle_ack(struct keeper *k, const struct keeper_message *message)
 		return;
 	free(slot->unpacked_directory);
 	slot->unpacked_directory = NULL;
+	owned_gaps_fini(&slot->gaps);
 	slot->state = SLOT_FREE;
 }
 

@@ -73,10 +73,7 @@ void slot_packer_exited(struct keeper *k, struct slot *slot, const struct event 
 	result->ended_wall_us = max_u64(result->ended_wall_us, event->wall_us);
 	result->out_size = max_u64(result->out_size, event->exited.out_size);
 	result->err_size = max_u64(result->err_size, event->exited.err_size);
-	result->gaps.missing = event->exited.missing_outputs;
-	result->gaps.is_incomplete = event->exited.has_incomplete_outputs;
-	result->gaps.unwritten = event->exited.unwritten_outputs;
-	result->gaps.is_measured = event->exited.has_measured_outputs;
+	slot_set_gaps(slot, event);
 	result->cpu_us += event->exited.cpu_us;
 	finish(k, slot, event->exited.unpacked_directory, event->now_us, outbox);
 }

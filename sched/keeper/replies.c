@@ -16,6 +16,7 @@ void keeper_send_exited(struct keeper *k, const struct slot *slot, struct outbox
 
 	must(slot->state == SLOT_ENDED);
 	message.exited.reason = slot->reason;
+	message.exited.gaps = slot->gaps.value;
 	if (slot->unpacked_directory != NULL)
 		message.exited.unpacked_directory = bytes_str(slot->unpacked_directory);
 	keeper_send(k, &message, outbox);
@@ -78,6 +79,16 @@ void keeper_send_inventory(struct keeper *k, struct outbox *outbox)
 		    outbox);
 }
 
+void slot_set_gaps(struct slot *slot, const struct event *event)
+{
+	const struct output_gaps gaps = {.missing = event->exited.missing_outputs,
+					 .is_incomplete = event->exited.has_incomplete_outputs,
+					 .is_measured = event->exited.has_measured_outputs,
+					 .unwritten = event->exited.unwritten_outputs};
+
+	owned_gaps_assign(&slot->gaps, gaps);
+}
+
 void slot_end(struct keeper *k, struct slot *slot, const char *unpacked_directory, uint64_t now_us,
 	      struct outbox *outbox)
 {
@@ -92,6 +103,7 @@ void slot_end(struct keeper *k, struct slot *slot, const char *unpacked_director
 void slot_refuse(struct keeper *k, struct slot *slot, enum end_reason reason, const char *text,
 		 struct outbox *outbox)
 {
+	owned_gaps_fini(&slot->gaps);
 	slot->state = SLOT_FREE;
 	slot->upload = UPLOAD_WHOLE;
 	keeper_send_refused(k, slot->attempt, reason, text, outbox);

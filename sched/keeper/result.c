@@ -85,10 +85,7 @@ void keeper_handle_exited(struct keeper *k, const struct event *event, struct ou
 	slot->result.err_size = event->exited.err_size;
 	slot->result.file_fault = event->exited.file_fault;
 	slot->result.setup_failed = event->exited.setup_failed;
-	slot->result.gaps.missing = event->exited.missing_outputs;
-	slot->result.gaps.is_incomplete = event->exited.has_incomplete_outputs;
-	slot->result.gaps.unwritten = event->exited.unwritten_outputs;
-	slot->result.gaps.is_measured = event->exited.has_measured_outputs;
+	slot_set_gaps(slot, event);
 	slot->result.clean = event->exited.clean;
 	slot->result.cpu_us = event->exited.cpu_us;
 	slot->result.peak_memory = event->exited.peak_memory;

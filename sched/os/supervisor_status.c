@@ -3,25 +3,32 @@
 
 #include <fcntl.h>
 #include <stdio.h>
+#include <string.h>
 #include <sys/inotify.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "core/base/bytes.h"
+#include "core/base/minmax.h"
+#include "core/base/must.h"
 #include "core/os/fd.h"
 #include "sched/os/end_mark.h"
 
 #define STATUS_SEALS (F_SEAL_SEAL | F_SEAL_SHRINK | F_SEAL_GROW)
 
+struct shared_bitmap {
+	_Atomic uint16_t size;
+	uint8_t data[PATTERN_SET_SIZE_MAX];
+};
+
 /* The layout is fixed, because a keeper outlasts an upgrade. */
 struct status_page {
-	_Atomic uint64_t missing;
 	_Atomic uint8_t is_incomplete;
 	_Atomic uint8_t is_attached;
 	_Atomic uint8_t progress, fault, packing;
 	_Atomic uint8_t is_measured;
-	_Atomic uint64_t unwritten;
+	struct shared_bitmap missing, unwritten;
 	uint8_t reserved[40];
 };
 
@@ -94,13 +101,21 @@ void supervisor_status_set_packing(enum packing_state packing)
 		end_mark_set_packing(packing);
 }
 
+static void write_bitmap(struct shared_bitmap *shared, struct bytes bitmap)
+{
+	must(bitmap.len <= sizeof(shared->data));
+	if (bitmap.len > 0)
+		memcpy(shared->data, bitmap.data, bitmap.len);
+	shared->size = (uint16_t)bitmap.len;
+}
+
 void supervisor_status_set_gaps(struct output_gaps gaps)
 {
 	if (!own_page)
 		return;
-	own_page->missing = gaps.missing;
+	write_bitmap(&own_page->missing, gaps.missing);
 	own_page->is_incomplete = gaps.is_incomplete;
-	own_page->unwritten = gaps.unwritten;
+	write_bitmap(&own_page->unwritten, gaps.unwritten);
 	own_page->is_measured = gaps.is_measured;
 }
 
@@ -150,6 +165,11 @@ static uint8_t known_or_zero(uint8_t value, uint8_t highest)
 	return value <= highest ? value : 0;
 }
 
+static struct bytes read_bitmap(const struct shared_bitmap *shared)
+{
+	return bytes_of(shared->data, min_u64(shared->size, sizeof(shared->data)));
+}
+
 struct supervisor_status status_reader_read(const struct status_reader *reader, int stdout_fd)
 {
 	const struct status_page *page = reader->page;
@@ -160,10 +180,10 @@ struct supervisor_status status_reader_read(const struct status_reader *reader, 
 						  known_or_zero(page->progress, COMMAND_TIMED_OUT),
 					  .fault = known_or_zero(page->fault, START_FAULT_SETUP),
 					  .packing = known_or_zero(page->packing, PACKING_DONE),
-					  .gaps = {.missing = page->missing,
+					  .gaps = {.missing = read_bitmap(&page->missing),
 						   .is_incomplete = page->is_incomplete != 0,
 						   .is_measured = page->is_measured != 0,
-						   .unwritten = page->unwritten}};
+						   .unwritten = read_bitmap(&page->unwritten)}};
 }
 
 enum packing_state packing_outcome(enum packing_state reported, bool was_packer)

@@ -39,7 +39,7 @@ struct supervisor_status {
 	enum command_progress progress;
 	enum start_fault fault;
 	enum packing_state packing;
-	struct output_gaps gaps;
+	struct output_gaps gaps; /* borrows from the reader's page */
 };
 
 /* --- The supervisor --- */

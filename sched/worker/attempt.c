@@ -57,7 +57,7 @@ void attempt_send_report(struct worker *w, const struct spool_entry *entry, stru
 					.err_size = entry->err_size,
 					.usage = entry->usage,
 					.save_failure = entry->save_failure,
-					.gaps = entry->gaps,
+					.gaps = entry->gaps.value,
 					.command_ended = entry->state == SPOOL_SAVING};
 
 	if (!w->session.attached || !worker_epoch_is_synced(w) || entry->state == SPOOL_WRITING)
@@ -363,6 +363,7 @@ void attempt_handle_report_ack(struct worker *w, const struct event *event, stru
 		/* A retry needs their room, so ask at once whether they are to stay. */
 		w->spool.results_changed |= entry->unpacked_directory.len > 0;
 		buffer_fini(&entry->unpacked_directory);
+		owned_gaps_fini(&entry->gaps);
 		if (entry->results.state == RESULT_REFUSED)
 			promised_set_state(&w->spool, entry->attempt, RESULT_NONE, outbox);
 		if (ack.keep_checkpoint) {
@@ -606,7 +607,7 @@ static void read_gaps_note(struct worker *w, struct spool_entry *entry, struct b
 {
 	const uint64_t offset = gaps_note_offset(header);
 
-	if (entry->gaps.is_measured || offset == 0)
+	if (entry->gaps.value.is_measured || offset == 0)
 		return;
 	entry->gaps_token = ++w->last_token;
 	outbox_read(outbox, spool_path(entry->attempt, RESULTS_FILE).s, offset, GAPS_NOTE_SIZE,
@@ -634,7 +635,7 @@ void attempt_handle_read(struct worker *w, const struct event *event, struct out
 
 			entry->gaps_token = 0;
 			if (noted.is_measured)
-				entry->gaps = noted;
+				owned_gaps_assign(&entry->gaps, noted);
 			finish_if_tails_read(w, entry, outbox);
 			return;
 		}

@@ -571,7 +571,7 @@ static void handle_exited(struct worker *w, const struct keeper_message *message
 	entry->signal = message->exited.signal;
 	entry->file_fault = message->exited.file_fault;
 	w->space.was_filled |= message->exited.end_reason == END_REASON_FILLED_DISK;
-	entry->gaps = message->exited.gaps;
+	owned_gaps_assign(&entry->gaps, message->exited.gaps);
 	entry->setup_failed = message->exited.setup_failed;
 	if (entry->label.owner[0] == '\0')
 		entry->label = message->exited.label;

@@ -124,6 +124,7 @@ static void free_entry(struct spool_entry *entry)
 	buffer_fini(&entry->out_tail);
 	buffer_fini(&entry->err_tail);
 	buffer_fini(&entry->unpacked_directory);
+	owned_gaps_fini(&entry->gaps);
 	free(entry);
 }
 
@@ -520,6 +521,7 @@ struct status_file {
 	uint8_t status;
 	struct bytes out_tail, err_tail;
 	struct bytes unpacked_directory;
+	struct output_gaps gaps;
 	struct spool_entry entry;
 };
 
@@ -551,8 +553,8 @@ CODEC_TABLE(status_file, status_file,
 	    FIELDS_IF_SET(FIELD_ENUM(entry.save_failure, SAVE_FAILURE_COUNT)),
 	    FIELDS_IF(status_needs_reason, FIELD_ENUM(entry.end_reason, END_REASON_LIMIT)),
 	    FIELDS_IF_SET(FIELD_TEXT(unpacked_directory, UNPACKED_PATH_MAX)),
-	    FIELDS_IF_SET(FIELDS_OUTPUT_GAPS(entry.gaps)),
-	    FIELDS_IF_SET(FIELDS_OUTPUT_WRITES(entry.gaps)));
+	    FIELDS_IF_SET(FIELDS_OUTPUT_GAPS(gaps)),
+	    FIELDS_IF_SET(FIELDS_OUTPUT_WRITES(gaps)));
 
 enum err spool_status_encode(const struct spool_entry *entry, struct buffer *out)
 {
@@ -563,6 +565,7 @@ enum err spool_status_encode(const struct spool_entry *entry, struct buffer *out
 					   .err_tail = buffer_bytes(&entry->err_tail),
 					   .unpacked_directory =
 						   buffer_bytes(&entry->unpacked_directory),
+					   .gaps = entry->gaps.value,
 					   .entry = *entry};
 
 	return codec_encode(status_file_table(), &record, out);
@@ -586,6 +589,7 @@ enum err spool_status_decode(struct bytes file, struct spool_entry *entry)
 	buffer_clear(&entry->err_tail);
 	if (record.status != STATUS_UNACKED)
 		return OK;
+	owned_gaps_assign(&entry->gaps, record.gaps);
 	buffer_clear(&entry->unpacked_directory);
 	err = buffer_append(&entry->unpacked_directory, record.unpacked_directory);
 	if (err == OK)

@@ -136,7 +136,7 @@ struct spool_entry {
 	enum file_fault file_fault; /* CLOSING: as the keeper has reported it */
 	enum end_reason end_reason; /* see spool_entry_set_reason() */
 	enum save_failure save_failure;
-	struct output_gaps gaps;
+	struct owned_gaps gaps;    /* until acknowledged */
 	uint64_t gaps_token;       /* UPGRADE_FROM(0.6.0): delete this; see gaps_note.h. */
 	uint64_t checkpoint_bytes; /* of a complete CHECKPOINT_FILE; part of `disk_bytes` */
 	struct buffer out_tail;

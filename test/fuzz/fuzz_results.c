@@ -84,7 +84,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	find_suffixes(file);
 	must(results_footer_patterns(file).len <= size);
 	must(gaps_note_offset(file) <= results_archive_end(file));
-	must(gaps_note_decode(file).is_measured || gaps_note_decode(file).missing == 0);
+	must(gaps_note_decode(file).is_measured || gaps_note_decode(file).missing.len == 0);
 	if (results_archive_end(file) == 0)
 		return 0;
 	results_checker_init(&checker, results_archive_end(file));

@@ -21,6 +21,14 @@ static bool has_step_fields(const void *record)
 	       job->due_us || job->step_results.len;
 }
 
+static bool has_writes(const void *record)
+{
+	return ((const struct job *)record)->writes.is_measured;
+}
+
+CODEC_ADAPTERS(pattern_set, struct pattern_set, pack_bin(p, pattern_set_bitmap(value)),
+	       pattern_set_assign(value, unpack_bin(u, PATTERN_SET_SIZE_MAX)));
+
 static bool has_parallel_block(const void *record)
 {
 	return ((const struct job *)record)->parallel_steps.len > 0;
@@ -233,7 +241,9 @@ CODEC_TABLE(job, job,
 			  FIELD_U32(results.unpacked.step),
 			  FIELD_FIXED(results.unpacked.evicted)),
 	    FIELDS_IF_SET(FIELD_U32(shortages.count), FIELD_U32(shortages.lone_count)),
-	    FIELDS_IF_SET(FIELDS_OUTPUT_WRITES(writes)));
+	    FIELDS_IF(has_writes,
+		      FIELD_BOOL(writes.is_measured),
+		      FIELD_CUSTOM(writes.unwritten, pattern_set)));
 
 static enum err decode_job(struct bytes record, bool trusts_lists, struct job *out)
 {

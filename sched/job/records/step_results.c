@@ -86,11 +86,14 @@ struct step_result step_results_at(struct bytes encoded, uint32_t step)
 
 struct bytes step_results_encode(const struct step_result *results, uint32_t n, struct buffer *out)
 {
-	buffer_clear(out);
-	struct pack p = pack_message(out, n);
+	AUTO_BUFFER encoded = BUFFER_INIT(STEP_RESULTS_SIZE_MAX);
+	struct pack p = pack_message(&encoded, n);
+
 	for (uint32_t i = 0; i < n; i++)
 		encode_result(&p, &results[i]);
 	must(pack_err(&p) == OK);
+	buffer_clear(out);
+	buffer_must_append(out, buffer_bytes(&encoded));
 	return buffer_bytes(out);
 }
 

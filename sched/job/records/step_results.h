@@ -33,17 +33,19 @@ struct step_result {
 	 * whatever the clock says. 0 unless the step is parallel and the job has result files. */
 	uint32_t last_attempt;
 	bool saved_nothing; /* the job has result files, but this attempt ended before it saved them */
-	struct output_gaps gaps;
+	struct output_gaps gaps; /* borrows from the encoded results */
 };
 
-#define STEP_RESULTS_SIZE_MAX (STEPS_MAX * 88u) /* encoded bytes */
+/* Encoded bytes. The first is without the bitmaps of the gaps, which job_spec_size() includes. */
+#define STEP_RESULTS_BASE_SIZE_MAX (STEPS_MAX * 88u)
+#define STEP_RESULTS_SIZE_MAX      (STEP_RESULTS_BASE_SIZE_MAX + STEPS_MAX * PATTERN_SET_SIZE_MAX)
 
 const char *step_state_name(enum step_state state);
 /* A step without a result is STEP_PENDING. */
 struct step_result step_results_at(struct bytes encoded, uint32_t step);
 /* Returns their number. The steps beyond it are pending, and left unchanged in `out`. */
 uint32_t step_results_list(struct bytes encoded, struct step_result out[STEPS_MAX]);
-/* Replace the contents of `out`, and return them. */
+/* Replace the contents of `out`, and return them. The results may borrow from `out`. */
 struct bytes step_results_encode(const struct step_result *results, uint32_t n, struct buffer *out);
 /* Copy the results into `out` with one replaced. `encoded` may point into `out`. */
 struct bytes step_results_set(struct bytes encoded, uint32_t step, const struct step_result *result,

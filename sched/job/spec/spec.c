@@ -14,6 +14,7 @@
 #include "sched/job/spec/dependency.h"
 #include "sched/proto/files/job_inputs.h"
 #include "sched/proto/protocol_fields.h"
+#include "sched/proto/results/output_gaps.h"
 
 _Static_assert(JOB_SIZE_MAX == 768 << 10 && JOB_TEXT_MAX == 64 << 10 &&
 		       JOB_ARGUMENTS_MAX == 65536 && ARGV_MAX == 1024,
@@ -417,12 +418,24 @@ bool job_spec_has_extensions(const struct job_spec *spec)
 
 /* --- sizes and versions --- */
 
+/* For each step's result to say which download patterns its archive lacks. */
+static size_t size_for_gaps(const struct job_spec *spec)
+{
+	const size_t patterns_len = spec->exec_options.files.download.len;
+	const uint32_t step_count = patterns_len > 0 ? job_spec_step_count(spec) : 0;
+
+	if (step_count <= 1)
+		return 0;
+	return min_u64(step_count, STEPS_MAX) * PATTERN_SET_SIZE(patterns_len);
+}
+
 size_t job_spec_size(const struct job_spec *spec)
 {
 	return spec->command.len + spec->steps.len + spec->env.len + spec->constraints.len +
 	       spec->dependencies.len + spec->array.runs.len + spec->exec_options.secrets.len +
 	       spec->exec_options.image.mounts.len + spec->exec_options.files.download.len +
-	       spec->exec_options.files.inputs.text.len + spec->columns.len + spec->row_files.len;
+	       spec->exec_options.files.inputs.text.len + spec->columns.len + spec->row_files.len +
+	       size_for_gaps(spec);
 }
 
 void job_spec_set_lines(struct job_spec *spec, struct job_lines lines)

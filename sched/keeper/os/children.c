@@ -131,6 +131,7 @@ void children_close(struct children *c)
 	disk_sampler_close(c->disks.sampler);
 	job_survey_close(c->disks.survey);
 	free(c->trees);
+	owned_gaps_fini(&c->gaps);
 	launcher_close(c->launcher);
 	controllers_fini(&c->controllers);
 	fd_close(c->inotify_fd);
@@ -444,6 +445,7 @@ static void take_supervisor_status(struct children *c, struct child *child, stru
 {
 	const struct supervisor_status status = child_read_status(child);
 
+	owned_gaps_assign(&c->gaps, status.gaps);
 	status_reader_close(&child->supervisor_status);
 	out->exited.file_fault = FILE_FAULT_NONE;
 	if (child->has_files && status.fault == START_FAULT_NO_ROOM)
@@ -452,10 +454,10 @@ static void take_supervisor_status(struct children *c, struct child *child, stru
 		out->exited.file_fault = FILE_FAULT_DAMAGED;
 	out->exited.setup_failed = out->exited.status != 0 && status.fault == START_FAULT_SETUP;
 	out->exited.has_timed_out = status.progress == COMMAND_TIMED_OUT;
-	out->exited.missing_outputs = status.gaps.missing;
-	out->exited.has_incomplete_outputs = status.gaps.is_incomplete;
-	out->exited.unwritten_outputs = status.gaps.unwritten;
-	out->exited.has_measured_outputs = status.gaps.is_measured;
+	out->exited.missing_outputs = c->gaps.value.missing;
+	out->exited.has_incomplete_outputs = c->gaps.value.is_incomplete;
+	out->exited.unwritten_outputs = c->gaps.value.unwritten;
+	out->exited.has_measured_outputs = c->gaps.value.is_measured;
 	decide_on_files(c, child, status.packing, out);
 }
 

@@ -171,6 +171,7 @@ struct children {
 	uint64_t next_signal_scan_us;
 	struct launch_result launched; /* backs the strings of the last SPAWNED event */
 	char unpacked_directory[UNPACKED_PATH_MAX]; /* likewise, and of EXITED */
+	struct owned_gaps gaps;                     /* backs those of the last EXITED event */
 };
 
 /* --- child_table.c --- */

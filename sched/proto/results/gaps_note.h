@@ -8,16 +8,36 @@
 #include "sched/proto/results/output_gaps.h"
 #include "sched/proto/results/results_footer.h"
 
-/* Three little-endian numbers: the flags, `missing` and `unwritten`. Zeros mean that there is no note. */
-#define GAPS_NOTE_SIZE 24u
+/* The flags as a little-endian number, then `missing` and `unwritten`. Zeros mean that there is no note.
+ * It has room for the first 2,016 patterns. */
+#define GAPS_NOTE_SIZE        TAR_BLOCK_SIZE
+#define GAPS_NOTE_FLAGS_SIZE  8u
+#define GAPS_NOTE_BITMAP_SIZE ((GAPS_NOTE_SIZE - GAPS_NOTE_FLAGS_SIZE) / 2)
 
 enum { GAPS_NOTE_MEASURED = 1, GAPS_NOTE_INCOMPLETE = 2 };
 
+static inline void gaps_note_put_bitmap(uint8_t *out, struct bytes bitmap)
+{
+	for (size_t i = 0; i < GAPS_NOTE_BITMAP_SIZE; i++)
+		out[i] = i < bitmap.len ? bitmap.data[i] : 0;
+}
+
+static inline struct bytes gaps_note_get_bitmap(const uint8_t *data)
+{
+	size_t len = GAPS_NOTE_BITMAP_SIZE;
+
+	while (len > 0 && data[len - 1] == 0)
+		len--;
+	return bytes_of(data, len);
+}
+
 static inline struct bytes gaps_note_encode(struct output_gaps gaps, uint8_t out[GAPS_NOTE_SIZE])
 {
+	uint8_t *bitmaps = out + GAPS_NOTE_FLAGS_SIZE;
+
 	put_u64(out, GAPS_NOTE_MEASURED | (gaps.is_incomplete ? GAPS_NOTE_INCOMPLETE : 0));
-	put_u64(out + 8, gaps.missing);
-	put_u64(out + 16, gaps.unwritten);
+	gaps_note_put_bitmap(bitmaps, gaps.missing);
+	gaps_note_put_bitmap(bitmaps + GAPS_NOTE_BITMAP_SIZE, gaps.unwritten);
 	return bytes_of(out, GAPS_NOTE_SIZE);
 }
 
@@ -29,14 +49,18 @@ static inline uint64_t gaps_note_offset(struct bytes header)
 	return results_archive_end(header) - TAR_BLOCK_SIZE;
 }
 
+/* The result borrows from `note`. */
 static inline struct output_gaps gaps_note_decode(struct bytes note)
 {
 	const uint64_t flags = note.len == GAPS_NOTE_SIZE ? get_u64(note.data) : 0;
 
 	if ((flags & ~(uint64_t)GAPS_NOTE_INCOMPLETE) != GAPS_NOTE_MEASURED)
 		return (struct output_gaps){0};
-	return (struct output_gaps){.missing = get_u64(note.data + 8),
+	const uint8_t *bitmaps = note.data + GAPS_NOTE_FLAGS_SIZE;
+
+	return (struct output_gaps){.missing = gaps_note_get_bitmap(bitmaps),
 				    .is_incomplete = (flags & GAPS_NOTE_INCOMPLETE) != 0,
 				    .is_measured = true,
-				    .unwritten = get_u64(note.data + 16)};
+				    .unwritten =
+					    gaps_note_get_bitmap(bitmaps + GAPS_NOTE_BITMAP_SIZE)};
 }

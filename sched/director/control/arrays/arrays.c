@@ -24,8 +24,8 @@
 /* The specs in the three histories of elements take at most half of the state together. */
 #define STATE_PER_HISTORY 6u
 
-_Static_assert(JOB_SIZE_MAX + LINE_LENGTH_MAX + STEP_RESULTS_SIZE_MAX + PARALLEL_STEPS_SIZE_MAX +
-			       2 * OUTPUT_TAIL_MAX + 4096 <=
+_Static_assert(JOB_SIZE_MAX + LINE_LENGTH_MAX + STEP_RESULTS_BASE_SIZE_MAX +
+			       PARALLEL_STEPS_SIZE_MAX + 2 * OUTPUT_TAIL_MAX + 4096 <=
 		       JOB_RECORD_MAX,
 	       "the largest element must fit a record");
 

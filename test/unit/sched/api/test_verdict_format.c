@@ -17,16 +17,16 @@
 #define ZEROS_15 "\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0"
 /* An id of which only the first byte is set. */
 #define ID(first)       "\304\020" first ZEROS_15
-#define ENCODED_GAPS    "\317\200\0\0\0\0\0\0\005\303"
-#define ENCODED_WRITES  "\303\317\200\0\0\0\0\0\0\006"
+#define ENCODED_GAPS    "\304\002\005\200\303"
+#define ENCODED_WRITES  "\303\304\002\006\200"
 #define ATTEMPT         ID("j") "\0\001"
 #define COMMAND_AND_ENV "\304\003\221\241x\304\001\220"
 /* The fields before and after the end's cause. */
 
-static const struct output_gaps gaps = {.missing = UINT64_C(0x8000000000000005),
+static const struct output_gaps gaps = {.missing = {(const uint8_t *)"\005\200", 2},
 					.is_incomplete = true};
 static const struct output_gaps writes = {.is_measured = true,
-					  .unwritten = UINT64_C(0x8000000000000006)};
+					  .unwritten = {(const uint8_t *)"\006\200", 2}};
 static const struct attempt attempt = {.job.b = "j", .number = 1};
 
 static void expect_bytes(const struct buffer *actual, struct bytes expected)
@@ -37,7 +37,7 @@ static void expect_bytes(const struct buffer *actual, struct bytes expected)
 
 static void expect_gaps(struct output_gaps actual)
 {
-	assert_true(actual.missing == gaps.missing);
+	assert_true(bytes_equal(actual.missing, gaps.missing));
 	assert_true(actual.is_incomplete);
 }
 
@@ -58,7 +58,7 @@ static void keeper_exit_ends_with_gaps(void **state)
 
 static void spool_status_ends_with_gaps(void **state)
 {
-	const struct spool_entry entry = {.attempt = attempt, .gaps = gaps};
+	const struct spool_entry entry = {.attempt = attempt, .gaps.value = gaps};
 	struct spool_entry decoded = {.attempt = attempt,
 				      .out_tail = BUFFER_INIT(OUTPUT_TAIL_MAX),
 				      .err_tail = BUFFER_INIT(OUTPUT_TAIL_MAX)};
@@ -69,7 +69,8 @@ static void spool_status_ends_with_gaps(void **state)
 	expect_bytes(&out, BYTES("\334\0\027\001\0\0\0\0\0\0\0\304\0\304\0\240\0\0\0\0\302\0\0\0\0"
 				 "\240" ENCODED_GAPS));
 	assert_int_equal(spool_status_decode(buffer_bytes(&out), &decoded), OK);
-	expect_gaps(decoded.gaps);
+	expect_gaps(decoded.gaps.value);
+	owned_gaps_fini(&decoded.gaps);
 	buffer_fini(&decoded.out_tail);
 	buffer_fini(&decoded.err_tail);
 }
@@ -92,7 +93,7 @@ static void report_ends_with_gaps(void **state)
 static void expect_writes(struct output_gaps actual)
 {
 	assert_true(actual.is_measured);
-	assert_true(actual.unwritten == writes.unwritten);
+	assert_true(bytes_equal(actual.unwritten, writes.unwritten));
 }
 
 static void keeper_exit_has_writes_after_gaps(void **state)
@@ -105,16 +106,17 @@ static void keeper_exit_has_writes_after_gaps(void **state)
 
 	(void)state;
 	assert_int_equal(keeper_message_encode(&message, &out), OK);
-	expect_bytes(&out,
-		     BYTES("\334\0\030\016" ATTEMPT
-			   "\0\0\0\0\0\0\240\302\0\0\0\0\240\240\302\240\0\302" ENCODED_WRITES));
+	expect_bytes(
+		&out,
+		BYTES("\334\0\030\016" ATTEMPT
+		      "\0\0\0\0\0\0\240\302\0\0\0\0\240\240\302\240\304\0\302" ENCODED_WRITES));
 	assert_int_equal(keeper_message_decode(buffer_bytes(&out), &decoded), OK);
 	expect_writes(decoded.exited.gaps);
 }
 
 static void spool_status_has_writes_after_gaps(void **state)
 {
-	const struct spool_entry entry = {.attempt = attempt, .gaps = writes};
+	const struct spool_entry entry = {.attempt = attempt, .gaps.value = writes};
 	struct spool_entry decoded = {.attempt = attempt,
 				      .out_tail = BUFFER_INIT(OUTPUT_TAIL_MAX),
 				      .err_tail = BUFFER_INIT(OUTPUT_TAIL_MAX)};
@@ -123,9 +125,10 @@ static void spool_status_has_writes_after_gaps(void **state)
 	(void)state;
 	assert_int_equal(spool_status_encode(&entry, &out), OK);
 	expect_bytes(&out, BYTES("\334\0\031\001\0\0\0\0\0\0\0\304\0\304\0\240\0\0\0\0\302\0\0\0\0"
-				 "\240\0\302" ENCODED_WRITES));
+				 "\240\304\0\302" ENCODED_WRITES));
 	assert_int_equal(spool_status_decode(buffer_bytes(&out), &decoded), OK);
-	expect_writes(decoded.gaps);
+	expect_writes(decoded.gaps.value);
+	owned_gaps_fini(&decoded.gaps);
 	buffer_fini(&decoded.out_tail);
 	buffer_fini(&decoded.err_tail);
 }
@@ -134,9 +137,9 @@ static void report_has_writes_after_gaps(void **state)
 {
 	const struct attempt_report report = {
 		.node.b = "w", .attempt = attempt, .kind = REPORT_ENDED, .gaps = writes};
-	const struct bytes expected =
-		BYTES("\334\0\032" ID("w") ATTEMPT
-		      "\002\0\0\0\0\0\0\304\0\304\0\240\0\0\0\0\302\0\0\240\0\302" ENCODED_WRITES);
+	const struct bytes expected = BYTES(
+		"\334\0\032" ID("w") ATTEMPT
+		"\002\0\0\0\0\0\0\304\0\304\0\240\0\0\0\0\302\0\0\240\304\0\302" ENCODED_WRITES);
 	struct attempt_report decoded;
 	AUTO_BUFFER out = BUFFER_INIT(256);
 
@@ -153,7 +156,7 @@ static void job_record_ends_with_shortages_and_writes(void **state)
 				.state = JOB_PENDING,
 				.spec.command = BYTES("\221\241x"),
 				.shortages = {.count = 2, .lone_count = 1},
-				.writes = writes};
+				.writes = {.is_measured = true, .unwritten = {2, {006, 0200}}}};
 	const struct bytes expected = BYTES(
 		"\334\0\122\001\304\020\152\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\001\0\0\304\020\0\0\0\0"
 		"\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\232\221\241\170\220\240\240\240\0\0\0\0\0\0"
@@ -171,7 +174,8 @@ static void job_record_ends_with_shortages_and_writes(void **state)
 	assert_int_equal(job_encode(&job, &out), OK);
 	expect_bytes(&out, expected);
 	assert_int_equal(job_decode(expected, &decoded), OK);
-	expect_writes(decoded.writes);
+	assert_true(decoded.writes.is_measured);
+	assert_true(bytes_equal(pattern_set_bitmap(&decoded.writes.unwritten), writes.unwritten));
 	assert_int_equal(decoded.shortages.count, 2);
 	assert_int_equal(decoded.shortages.lone_count, 1);
 }
@@ -190,8 +194,20 @@ static void step_result_has_gaps_only_if_set(void **state)
 	expect_gaps(step_results_at(buffer_bytes(&out), 0).gaps);
 }
 
+static void step_results_may_borrow_from_their_destination(void **state)
+{
+	struct step_result results[STEPS_MAX] = {{0}, {.state = STEP_SUCCEEDED, .gaps = gaps}};
+	AUTO_BUFFER out = BUFFER_INIT(STEP_RESULTS_SIZE_MAX);
+
+	(void)state;
+	(void)step_results_list(step_results_encode(results, 2, &out), results);
+	results[0] = (struct step_result){.state = STEP_SUCCEEDED, .out_size = UINT64_MAX};
+	expect_gaps(step_results_at(step_results_encode(results, 2, &out), 1).gaps);
+}
+
 static void largest_step_results_fit(void **state)
 {
+	static const uint8_t bitmap[PATTERN_SET_SIZE_MAX];
 	const struct step_result largest = {.state = STEP_FAILED,
 					    .attempt = UINT32_MAX,
 					    .exit_code = INT32_MIN,
@@ -200,7 +216,7 @@ static void largest_step_results_fit(void **state)
 					    .out_size = UINT64_MAX,
 					    .err_size = UINT64_MAX,
 					    .last_attempt = UINT32_MAX,
-					    .gaps = gaps};
+					    .gaps.missing = bytes_of(bitmap, sizeof(bitmap))};
 	struct step_result results[STEPS_MAX];
 	AUTO_BUFFER out = BUFFER_INIT(SIZE_MAX);
 
@@ -260,6 +276,7 @@ int main(void)
 		cmocka_unit_test(report_has_writes_after_gaps),
 		cmocka_unit_test(job_record_ends_with_shortages_and_writes),
 		cmocka_unit_test(step_result_has_gaps_only_if_set),
+		cmocka_unit_test(step_results_may_borrow_from_their_destination),
 		cmocka_unit_test(largest_step_results_fit),
 		cmocka_unit_test(orders_end_with_the_optional_count),
 		cmocka_unit_test(results_page_ends_with_the_optional_count),

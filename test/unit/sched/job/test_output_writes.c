@@ -17,10 +17,11 @@ static struct job job_in_directory(const char *patterns)
 				     .exec_options.files.download = bytes_str(patterns)}};
 }
 
-static void end_attempt(struct job *job, uint64_t unwritten, bool has_succeeded)
+static void end_attempt(struct job *job, uint8_t unwritten, bool has_succeeded)
 {
 	output_verdict_add_attempt(
-		job, (struct output_gaps){.is_measured = true, .unwritten = unwritten},
+		job,
+		(struct output_gaps){.is_measured = true, .unwritten = bytes_of(&unwritten, 1)},
 		has_succeeded);
 }
 
@@ -60,14 +61,15 @@ static void long_reason_keeps_its_advice(void **state)
 	(void)state;
 	end_attempt(&job, 3, true);
 	assert_false(output_verdict_is_whole(&job, reason));
-	assert_string_equal(
-		reason,
-		"it did not write a-name-that-is-much-too-long-for-th... and 1 more" ADVICE);
+	assert_string_equal(reason,
+			    "it did not write a-name-that-is-much-too-long-for-the-reason-o... and "
+			    "1 more" ADVICE);
 }
 
 static void note_has_the_gaps_and_zeros_have_none(void **state)
 {
-	const struct output_gaps gaps = {.missing = 1, .is_incomplete = true, .unwritten = 3};
+	const struct output_gaps gaps = {
+		.missing = BYTES("\0\001"), .is_incomplete = true, .unwritten = BYTES("\003")};
 	uint8_t note[GAPS_NOTE_SIZE] = {0};
 
 	(void)state;
@@ -75,8 +77,8 @@ static void note_has_the_gaps_and_zeros_have_none(void **state)
 	const struct output_gaps decoded = gaps_note_decode(gaps_note_encode(gaps, note));
 
 	assert_true(decoded.is_measured && decoded.is_incomplete);
-	assert_int_equal(decoded.missing, 1);
-	assert_int_equal(decoded.unwritten, 3);
+	assert_true(bytes_equal(decoded.missing, gaps.missing));
+	assert_true(bytes_equal(decoded.unwritten, gaps.unwritten));
 }
 
 int main(void)
