@@ -468,9 +468,10 @@ $(fuzzers:%=$(B)/test/fuzz/%.o): $(B)/flags/fuzzers
 $(B)/fuzz_upload_parts: $(patsubst %,$(B)/sched/archive/%.o,manifest pack_reader tree upload_index)
 $(B)/fuzz_upload_parts: $(B)/sched/report/disk_room.o
 $(B)/fuzz_upload_parts: READER_LIBS += $(PACK_LIBS)
-ARCHIVE_FUZZERS := $(addprefix $(B)/,fuzz_input_bundle fuzz_earlier_results fuzz_tar_reader)
-$(ARCHIVE_FUZZERS): $(patsubst %.c,$(B)/%.o,$(filter-out %/main.c %/attempt_files.c,$(wildcard sched/archive/*.c sched/report/*.c)))
-$(ARCHIVE_FUZZERS): READER_LIBS += $(PACK_LIBS)
+$(B)/fuzz_input_bundle: $(patsubst %.c,$(B)/%.o,$(filter-out %/main.c %/attempt_files.c,$(wildcard sched/archive/*.c sched/report/*.c)))
+$(B)/fuzz_input_bundle: READER_LIBS += $(PACK_LIBS)
+$(B)/fuzz_earlier_results: $(patsubst %,$(B)/sched/%.o,archive/digest archive/earlier_results archive/verified_file report/report)
+$(B)/fuzz_earlier_results $(B)/fuzz_tar_reader: $(patsubst %,$(B)/sched/archive/%.o,foreign_tar gzip_reader tar_reader tar_writer)
 $(B)/fuzz_earlier_results $(B)/fuzz_tar_reader: READER_LIBS += $(TAR_LIBS)
 $(B)/fuzz_image: $(patsubst %,$(B)/sched/%.o,image/config supervisor/plan report/report)
 $(B)/fuzz_cdi: $(B)/sched/image/cdi.o $(B)/sched/report/report.o
