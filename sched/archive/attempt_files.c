@@ -162,7 +162,6 @@ static bool compare_files(struct submitted_files *files, struct bytes patterns,
 
 	if (ok && files->plan->inputs && job_inputs_may_match(patterns))
 		ok = inputs_compare(FILES_BUNDLE_FD, files->plan->inputs, patterns, out);
-	rewrites_mark(files->evidence.rewrites, out);
 	return ok;
 }
 
@@ -173,21 +172,24 @@ static bool write_results(struct submitted_files *files, struct earlier_results 
 	struct results_writer *writer = results_writer_open(FILES_RESULTS_FD);
 	struct uploaded_files uploaded;
 	const struct bytes required = files->plan->required;
-	const struct result_sources sources = {.patterns = patterns,
-					       .uploaded = &uploaded,
-					       .earlier = earlier,
-					       .link_copies = files->link_copies,
-					       .required = required,
-					       .is_confined = files->image->reference != NULL,
-					       .evidence = files->evidence,
-					       .has_unfinished_files = gaps->is_incomplete,
-					       .notes_gaps = !supervisor_status_is_attached()};
+	struct result_sources sources = {.patterns = patterns,
+					 .uploaded = &uploaded,
+					 .earlier = earlier,
+					 .link_copies = files->link_copies,
+					 .required = required,
+					 .is_confined = files->image->reference != NULL,
+					 .evidence = files->evidence,
+					 .has_unfinished_files = gaps->is_incomplete,
+					 .notes_gaps = !supervisor_status_is_attached()};
 	/* A reader takes an empty list for a damaged one. */
 	const struct bytes footer_patterns = required.len > 0 ? required : BYTES(".\n");
 	struct results_summary summary;
 
 	uploaded_files_init(&uploaded);
 	const bool is_compared = compare_files(files, patterns, &uploaded);
+
+	if (!rewrites_mark(files->evidence.rewrites, &uploaded))
+		sources.earlier.is_incomplete = true;
 	bool ok = create_results(writer, &sources, &summary);
 
 	*complete = !summary.has_unreadable;
@@ -295,7 +297,7 @@ static void save_checkpoint(void)
 {
 	const struct files_plan *plan = submitted.plan;
 	struct uploaded_files uploaded;
-	const struct checkpoint_results results = {
+	struct checkpoint_results results = {
 		.sources = {.patterns = plan->download,
 			    .uploaded = &uploaded,
 			    .earlier = submitted.earlier,
@@ -306,6 +308,8 @@ static void save_checkpoint(void)
 	uploaded_files_init(&uploaded);
 	if (plan->download.len > 0) /* after a failure, unchanged files are saved too */
 		(void)compare_files(&submitted, plan->download, &uploaded);
+	if (!rewrites_mark(submitted.evidence.rewrites, &uploaded))
+		results.sources.earlier.is_incomplete = true;
 	checkpoint_save(FILES_SAVE_FD, plan->checkpoint, &results);
 	uploaded_files_fini(&uploaded);
 }

@@ -34,7 +34,7 @@ static bool predates_scan(const struct change_detection *d, struct timespec time
 
 /* tmpfs maps a page as writable when it is first read. On overlayfs, a lease misses the mappings of
  * the file underneath. NFS and FUSE cache times, and have writers that this kernel does not see. */
-static bool tracks_stores(int fd)
+bool file_system_tracks_stores(int fd)
 {
 	struct statfs fs;
 
@@ -65,7 +65,7 @@ bool change_detection_covers(struct change_detection *d, int fd, const struct fi
 		return false;
 	if (listed->device != d->device && fstat(fd, &st) == 0) {
 		d->device = st.st_dev;
-		d->tracks_stores = tracks_stores(fd);
+		d->tracks_stores = file_system_tracks_stores(fd);
 	}
 	return listed->device == d->device && d->tracks_stores && has_no_writer(fd);
 }

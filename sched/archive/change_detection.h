@@ -17,6 +17,9 @@ struct change_detection {
 	bool tracks_stores; /* its file system sets the times for stores through a mapping */
 };
 
+/* Whether the file's times are set at the first store through each new mapping. */
+bool file_system_tracks_stores(int fd);
+
 /* Call this before the first file's status is read. The process then ignores SIGIO. */
 void change_detection_init(struct change_detection *d);
 /* Call this before reading `fd`, which is open read-only. The answer holds only if the file still

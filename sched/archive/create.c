@@ -734,7 +734,7 @@ bool create_results(struct results_writer *writer, const struct result_sources *
 	struct creator c;
 
 	*out = (struct results_summary){0};
-	output_check_init(&check, sources->required, sources->evidence, sources->uploaded);
+	output_check_init(&check, sources->required, sources->evidence);
 	creator_init(&c, (struct tar_writer){.write = results_writer_append,
 					     .context = writer,
 					     .on_entry = add_to_check,
@@ -747,6 +747,7 @@ bool create_results(struct results_writer *writer, const struct result_sources *
 		check.is_at_unchanged = true;
 		ok = c.uploaded->count == 0 || add_results(&c, sources->patterns);
 	}
+	output_check_report(&check);
 	out->has_unreadable = c.incomplete;
 	out->missing = unmatched_patterns_set(&check.missing);
 	out->unwritten = unmatched_patterns_set(&check.unwritten);

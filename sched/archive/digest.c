@@ -1,6 +1,7 @@
 /* BLAKE2b digests. */
 #include "sched/archive/digest.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
 #include <sodium.h>
@@ -35,6 +36,35 @@ static struct id digest_content(int fd)
 		crypto_generichash_update(&hash, block, (size_t)n);
 	crypto_generichash_final(&hash, digest.b, sizeof(digest.b));
 	return n == 0 ? digest : id_none;
+}
+
+/* Blocks of zeros are left out, because merely reading a hole through a mapping can fill it. */
+struct id digest_data_blocks(int fd)
+{
+	crypto_generichash_state hash;
+	struct id digest;
+
+	crypto_generichash_init(&hash, NULL, 0, sizeof(digest.b));
+	for (off_t offset = 0;; offset += (off_t)sizeof(block)) {
+		const off_t data = lseek(fd, offset, SEEK_DATA);
+
+		if (data < 0 && errno == ENXIO)
+			break;
+		if (data > offset)
+			offset = data - data % (off_t)sizeof(block);
+		const ssize_t len = pread(fd, block, sizeof(block), offset);
+
+		if (len < 0)
+			return id_none;
+		if (len == 0)
+			break;
+		if (block[0] == 0 && memcmp(block, block + 1, (size_t)len - 1) == 0)
+			continue;
+		crypto_generichash_update(&hash, (const uint8_t *)&offset, sizeof(offset));
+		crypto_generichash_update(&hash, block, (size_t)len);
+	}
+	crypto_generichash_final(&hash, digest.b, sizeof(digest.b));
+	return digest;
 }
 
 struct id digest_path(const char *path)

@@ -7,5 +7,8 @@
 struct id digest_name(const char *name, size_t len);
 /* Of a file's content or a link's target. id_none if it is something else, or unreadable. */
 struct id digest_path(const char *path);
-/* The same for the reader's current entry, whose content it consumes. */
+/* Of an open file's content, in a time that does not depend on its holes. It is comparable only with
+ * another such digest. id_none if the file is unreadable. */
+struct id digest_data_blocks(int fd);
+/* Like digest_path(), for the reader's current entry, whose content it consumes. */
 struct id digest_entry(struct tar_reader *reader, const struct tar_entry *entry);

@@ -1,13 +1,14 @@
 /* Looks at a file only while a pattern that matches it is still unsatisfied. */
 #include "sched/archive/output_check.h"
 
+#include <stdio.h>
+
 #include "sched/archive/rewrites.h"
-#include "sched/archive/uploaded.h"
 
 void output_check_init(struct output_check *check, struct bytes required,
-		       struct write_evidence evidence, const struct uploaded_files *uploaded)
+		       struct write_evidence evidence)
 {
-	*check = (struct output_check){.evidence = evidence, .uploaded = uploaded};
+	*check = (struct output_check){.evidence = evidence};
 	unmatched_patterns_init(&check->missing, required);
 	unmatched_patterns_init(&check->unwritten, required);
 }
@@ -18,22 +19,39 @@ void output_check_fini(struct output_check *check)
 	unmatched_patterns_fini(&check->unwritten);
 }
 
-static bool is_written(const struct output_check *check, const struct tar_entry *entry)
+static enum file_age judge_entry(const struct output_check *check, const struct tar_entry *entry)
 {
 	const struct write_evidence *evidence = &check->evidence;
 	const bool is_changed_file = entry->kind != TAR_DIRECTORY && !check->is_at_unchanged;
-	const struct uploaded_file *uploaded = uploaded_files_find(check->uploaded, entry->name);
 
-	if (uploaded && uploaded->differs_only_in_content)
-		return true;
 	if (evidence->counts_changed_files && is_changed_file)
-		return true;
-	return !evidence->missed_command && !rewrites_is_old(evidence->rewrites, entry->name);
+		return FILE_WRITTEN;
+	return evidence->missed_command ? FILE_OLD
+					: rewrites_judge(evidence->rewrites, entry->name);
+}
+
+/* Whether it matches a pattern that nothing has satisfied yet. */
+static bool has_undecided_file(const struct output_check *check)
+{
+	return check->undecided[0] != '\0' &&
+	       unmatched_patterns_match(&check->unwritten, check->undecided);
 }
 
 void output_check_add(struct output_check *check, const struct tar_entry *entry)
 {
 	unmatched_patterns_remove(&check->missing, entry->name);
-	if (unmatched_patterns_match(&check->unwritten, entry->name) && is_written(check, entry))
+	if (!unmatched_patterns_match(&check->unwritten, entry->name))
+		return;
+	const enum file_age age = judge_entry(check, entry);
+
+	if (age == FILE_WRITTEN)
 		unmatched_patterns_remove(&check->unwritten, entry->name);
+	if (age == FILE_UNDECIDED && !has_undecided_file(check))
+		snprintf(check->undecided, sizeof(check->undecided), "%s", entry->name);
+}
+
+void output_check_report(const struct output_check *check)
+{
+	if (has_undecided_file(check))
+		rewrites_report_undecided(check->undecided);
 }

@@ -5,8 +5,6 @@
 #include "sched/archive/unmatched_patterns.h"
 #include "sched/proto/files/tar_header.h"
 
-struct uploaded_files;
-
 /* How to tell the job's files from those that were there before it. */
 struct write_evidence {
 	const struct rewrites *rewrites; /* NULL if the job's directory began empty */
@@ -18,12 +16,15 @@ struct write_evidence {
 
 struct output_check {
 	struct write_evidence evidence;
-	const struct uploaded_files *uploaded;
 	struct unmatched_patterns missing, unwritten;
 	bool is_at_unchanged; /* the entries from now on are as they were uploaded */
+	char undecided
+		[PATH_MAX]; /* a file that is FILE_UNDECIDED, and so has not counted; or empty */
 };
 
 void output_check_init(struct output_check *check, struct bytes required,
-		       struct write_evidence evidence, const struct uploaded_files *uploaded);
+		       struct write_evidence evidence);
 void output_check_fini(struct output_check *check);
 void output_check_add(struct output_check *check, const struct tar_entry *entry);
+/* After the last entry: say if a pattern is unwritten only for lack of evidence. */
+void output_check_report(const struct output_check *check);

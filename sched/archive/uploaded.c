@@ -119,14 +119,11 @@ static void compare_tree(struct uploaded_files *files, const struct tree *tree,
 			continue;
 		if (S_ISLNK(entry.mode))
 			select_target(selection, name);
-		const bool looks_same = has_same_status(&uploaded, name);
-		const bool is_unchanged = looks_same && path_has_digest(name, entry.digest);
+		const bool is_unchanged =
+			has_same_status(&uploaded, name) && path_has_digest(name, entry.digest);
 
 		add_file(files, name,
-			 (struct uploaded_file){.digest = entry.digest,
-						.unchanged = is_unchanged,
-						.differs_only_in_content =
-							looks_same && !is_unchanged});
+			 (struct uploaded_file){.digest = entry.digest, .unchanged = is_unchanged});
 	}
 }
 
@@ -150,14 +147,12 @@ static void add_entry(struct uploaded_files *files, const char *name, struct tar
 				      .st_size = (off_t)entry->size,
 				      .st_mtim = entry->mtime};
 	const struct id digest = digest_entry(reader, entry);
-	const bool looks_same = has_same_status(&uploaded, name);
-	const bool is_unchanged = looks_same && id_equal(digest, digest_path(name));
+	const bool is_unchanged =
+		has_same_status(&uploaded, name) && id_equal(digest, digest_path(name));
 
 	add_file(files, name,
-		 (struct uploaded_file){.digest = digest,
-					.unchanged = is_unchanged,
-					.is_input = is_input,
-					.differs_only_in_content = looks_same && !is_unchanged});
+		 (struct uploaded_file){
+			 .digest = digest, .unchanged = is_unchanged, .is_input = is_input});
 }
 
 static bool compare_archive(struct uploaded_files *files, struct verified_file *archive,

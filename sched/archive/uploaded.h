@@ -15,7 +15,6 @@ struct uploaded_file {
 	struct id digest;
 	bool unchanged;
 	bool is_input;
-	bool differs_only_in_content; /* as after a write through a mapping on a tmpfs */
 };
 
 struct uploaded_files {
