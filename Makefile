@@ -217,6 +217,11 @@ $(B)/witan-http: $(B)/net/http/main.o $(B)/assets.o $(HTTP) $(foreach f,$(deps_n
 $(B)/test/unit/cli/job/test_attribute_inputs $(B)/test/unit/cli/job/test_compound_attributes: $(HTTP)
 $(B)/test/unit/cli/job/test_attribute_inputs $(B)/test/unit/cli/job/test_compound_attributes: test_libs = $(HTTP) $(call link,net) $(HTTP_LIBS)
 
+# The test stands in for results_writer.c.
+CONFINED_OBJECTS := $(patsubst %.c,$(B)/%.o,$(filter-out $(addprefix %/,main.c attempt_files.c checkpoint.c results_writer.c),$(wildcard sched/archive/*.c sched/report/*.c)))
+$(B)/test/unit/sched/archive/test_confined_results: $(CONFINED_OBJECTS)
+$(B)/test/unit/sched/archive/test_confined_results: test_libs = $(CONFINED_OBJECTS) $(call link,sched) $(PACK_LIBS) $(TAR_LIBS)
+
 $(B)/test/unit/net/uv/test_fetch $(B)/test/unit/net/uv/test_fetch_tls: | $(B)/witan-fetch
 
 # ThreadSanitizer turns vfork into fork, so the keeper no longer waits for the exec. Skip the tests that depend on it.

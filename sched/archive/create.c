@@ -45,10 +45,13 @@ struct creator {
 	enum link_copies link_copies;
 	struct bytes link_patterns; /* all download patterns */
 	bool is_confined;           /* see struct result_sources */
-	const int *linked_fd;  /* if set, the current file is read from it, and not from its path */
-	const char *filter;    /* a download pattern that names must match, or NULL */
-	bool names_inputs;     /* the current pattern asks for them */
-	struct bytes excluded; /* download patterns that names must not match */
+	/* If one is set, the current file is read through it, and not by its path. The second has O_PATH. */
+	const int *linked_fd, *confined_fd;
+	const char *pattern;      /* the current download pattern */
+	bool has_refused_pattern; /* it leads outside, and that has been reported */
+	const char *filter;       /* a download pattern that names must match, or NULL */
+	bool names_inputs;        /* the current pattern asks for them */
+	struct bytes excluded;    /* download patterns that names must not match */
 	struct name_set *written; /* if set, it gets the files' names instead of the archive */
 	struct name_set earlier;  /* what has been copied from earlier attempts */
 	struct name_set dropped;  /* their files that this attempt's displace */
@@ -66,7 +69,10 @@ static bool read_failed(struct creator *c, const char *path, int errnum)
 	if (c->result_visitor || c->name_visitor || c->written ||
 	    (c->tolerate_changes && errnum == ENOENT))
 		return true;
-	report("cannot read %s: %s", path, strerror(errnum));
+	/* See refuse_outside(). */
+	const bool may_be_outside = c->is_confined && !link_target_has_parent_inside(path);
+
+	report("cannot read %s: %s", may_be_outside ? c->pattern : path, strerror(errnum));
 	c->incomplete = true;
 	return c->tolerate_changes;
 }
@@ -174,12 +180,22 @@ static bool has_false_size(int fd, const struct stat *listed)
 	return fstat(fd, &now) == 0 && now.st_size == listed->st_size;
 }
 
+static int open_regular(const struct creator *c, const FTSENT *file)
+{
+	const int flags = O_RDONLY | O_NONBLOCK | O_CLOEXEC;
+	char link[32];
+
+	if (c->linked_fd)
+		return fcntl(*c->linked_fd, F_DUPFD_CLOEXEC, 0);
+	if (!c->confined_fd)
+		return open(file->fts_path, flags | (file->fts_level > 0 ? O_NOFOLLOW : 0));
+	snprintf(link, sizeof(link), "/proc/self/fd/%d", *c->confined_fd);
+	return open(link, flags);
+}
+
 static bool add_regular(struct creator *c, const FTSENT *file, const char *name)
 {
-	const int flags =
-		O_RDONLY | O_NONBLOCK | O_CLOEXEC | (file->fts_level > 0 ? O_NOFOLLOW : 0);
-	const int fd = c->linked_fd ? fcntl(*c->linked_fd, F_DUPFD_CLOEXEC, 0)
-				    : open(file->fts_path, flags);
+	const int fd = open_regular(c, file);
 
 	if (fd < 0)
 		return read_failed(c, file->fts_path, errno);
@@ -212,7 +228,9 @@ static bool add_regular(struct creator *c, const FTSENT *file, const char *name)
 
 static bool add_symlink(struct creator *c, const FTSENT *file, const char *name)
 {
-	const ssize_t len = readlink(file->fts_path, c->entry.target, sizeof(c->entry.target) - 1);
+	const size_t room = sizeof(c->entry.target) - 1;
+	const ssize_t len = c->confined_fd ? readlinkat(*c->confined_fd, "", c->entry.target, room)
+					   : readlink(file->fts_path, c->entry.target, room);
 
 	if (len < 0)
 		return read_failed(c, file->fts_path, errno);
@@ -251,6 +269,50 @@ static bool add_entry(struct creator *c, const FTSENT *file, const char *name)
 	default:
 		return true;
 	}
+}
+
+/* It names only the pattern, because the names that matched may be the worker's. */
+static void refuse_outside(struct creator *c)
+{
+	if (!c->has_refused_pattern)
+		report("cannot save %s: a link leads out of the job's directory; copy the file "
+		       "instead",
+		       c->pattern);
+	c->has_refused_pattern = c->incomplete = true;
+}
+
+/* A parallel step can put a link into the path at any time. So the file is checked after it is opened,
+ * and then read only through that descriptor. */
+static bool add_confined_entry(struct creator *c, const FTSENT *file, const char *name)
+{
+	const int kind = file->fts_info;
+	const bool is_link = kind == FTS_SL || kind == FTS_SLNONE;
+	struct stat st;
+
+	if (c->linked_fd || (kind != FTS_F && kind != FTS_D && !is_link))
+		return add_entry(c, file, name);
+	const int no_follow = is_link || file->fts_level > 0 ? O_NOFOLLOW : 0;
+	AUTO_FD fd = open(file->fts_path, O_PATH | O_CLOEXEC | no_follow);
+
+	if (fd < 0 || fstat(fd, &st) != 0)
+		return read_failed(c, file->fts_path, errno);
+	if (!link_target_is_inside(fd)) {
+		refuse_outside(c);
+		return true;
+	}
+	if ((st.st_mode & S_IFMT) != (file->fts_statp->st_mode & S_IFMT)) {
+		report("%s changed while it was saved", file->fts_path);
+		c->has_changing_file = true;
+		return true;
+	}
+	const FTSENT opened = {
+		.fts_info = file->fts_info, .fts_path = file->fts_path, .fts_statp = &st};
+
+	c->confined_fd = &fd;
+	const bool ok = add_entry(c, &opened, name);
+
+	c->confined_fd = NULL;
+	return ok;
 }
 
 /* How much of `path` is left out of the names in the archive. A path outside the current directory
@@ -340,8 +402,11 @@ static bool visit(struct creator *c, const FTSENT *file, const char *name)
 			return true;
 		return !is_wanted_result(c, file, name) || name_set_add(c->written, name, false);
 	}
+	if (c->uploaded && !is_wanted_result(c, file, name))
+		return true;
 	if (c->uploaded)
-		return !is_wanted_result(c, file, name) || add_entry(c, file, name);
+		return c->is_confined ? add_confined_entry(c, file, name)
+				      : add_entry(c, file, name);
 	if (kind == FTS_D &&
 	    !ignore_rules_load(&c->ignored, file->fts_path, strlen(name), file->fts_level))
 		return false;
@@ -631,12 +696,8 @@ static bool add_match(struct creator *c, char *path)
 
 	if (!c->is_confined || access(path, F_OK) != 0 || link_target_find(path, &target))
 		return add_tree(c, path);
-	if (!c->written) {
-		report("cannot save %s: a link leads out of the job's directory; copy the file "
-		       "instead",
-		       path);
-		c->incomplete = true;
-	}
+	if (!c->written)
+		refuse_outside(c);
 	return true;
 }
 
@@ -656,6 +717,8 @@ static bool add_matches(struct creator *c, struct bytes pattern)
 	if (recursive != whole)
 		snprintf(text, sizeof(text), "%.*s",
 			 (int)(recursive ? (size_t)(recursive - whole - 1) : pattern.len), whole);
+	c->pattern = whole;
+	c->has_refused_pattern = false;
 	c->filter = recursive ? whole : NULL;
 	c->names_inputs = job_inputs_named_by(pattern);
 	globbing = c;
@@ -670,7 +733,7 @@ static bool add_matches(struct creator *c, struct bytes pattern)
 		    (strcmp(basename(path), ".") != 0 || strcmp(text, ".") == 0))
 			ok = add_match(c, path);
 	}
-	c->filter = NULL;
+	c->filter = c->pattern = NULL;
 	globbing = NULL;
 	globfree(&found);
 	return ok;

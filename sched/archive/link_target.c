@@ -63,3 +63,22 @@ int link_target_open(const struct link_target *target)
 	}
 	return fd < 0 ? -1 : fd;
 }
+
+bool link_target_is_inside(int fd)
+{
+	char link[32], root[PATH_MAX], path[PATH_MAX] = "";
+
+	snprintf(link, sizeof(link), "/proc/self/fd/%d", fd);
+	return getcwd(root, sizeof(root)) && readlink(link, path, sizeof(path) - 1) > 0 &&
+	       below(root, path);
+}
+
+bool link_target_has_parent_inside(const char *path)
+{
+	char parent[PATH_MAX];
+
+	snprintf(parent, sizeof(parent), "%.*s.", (int)(basename(path) - path), path);
+	AUTO_FD fd = open(parent, O_PATH | O_CLOEXEC);
+
+	return fd >= 0 && link_target_is_inside(fd);
+}

@@ -18,3 +18,7 @@ bool link_target_find(const char *link, struct link_target *out);
 /* Returns a descriptor for reading a file or directory, or -1. It follows no link, so it stays inside
  * the job's directory whatever has changed since link_target_find(). */
 int link_target_open(const struct link_target *target);
+/* Whether an open file is the job's directory or below it, whatever links have led there. */
+bool link_target_is_inside(int fd);
+/* The same for the directory that holds `path`. */
+bool link_target_has_parent_inside(const char *path);
