@@ -336,6 +336,8 @@ void results_page_end_source(const struct results_page *page, uint32_t source,
 
 	if (result_source_has_verdict(ended))
 		result_losses_add_verdict(losses);
+	if (ended->job_has_failed)
+		result_losses_add_failure(losses);
 	if (id_equal(job, page->job) ||
 	    (source + 1 < page->count && id_equal(job, ended[1].attempt.job)))
 		return;

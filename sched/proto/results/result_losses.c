@@ -25,8 +25,10 @@
 
 struct pattern {
 	char *text;
-	bool matched;        /* in the current job or element */
-	bool matched_upload; /* later elements leave out the files that they did not change */
+	bool matched;             /* in the current job or element */
+	bool is_unchecked;        /* likewise: some names were not compared with it */
+	bool matched_upload;      /* later elements leave out the files that they did not change */
+	bool is_unchecked_upload; /* some names of such files were not compared with it */
 };
 
 struct result_losses {
@@ -40,6 +42,7 @@ struct result_losses {
 	uint64_t unmatched_count;
 	bool has_elements;
 	bool has_verdict;      /* see result_losses_add_verdict() */
+	bool has_failed;       /* see result_losses_add_failure() */
 	bool is_unchecked;     /* that has been reported */
 	uint64_t wildcard_len; /* of all patterns that have one */
 	struct pattern *patterns;
@@ -145,7 +148,12 @@ static bool match_patterns(struct result_losses *l, const char *name, bool is_fr
 	for (uint32_t i = 0; i < l->pattern_count; i++) {
 		struct pattern *pattern = &l->patterns[i];
 
-		if (!is_too_slow && !download_pattern_matches(pattern->text, name))
+		if (is_too_slow) {
+			any = pattern->is_unchecked = true;
+			pattern->is_unchecked_upload |= is_from_upload;
+			continue;
+		}
+		if (!download_pattern_matches(pattern->text, name))
 			continue;
 		any = pattern->matched = true;
 		pattern->matched_upload = pattern->matched_upload || is_from_upload;
@@ -285,7 +293,7 @@ void result_losses_scan(struct result_losses *l, struct bytes data)
 		return;
 	report_unchecked(l, "an archive is not in the format that witan writes");
 	for (uint32_t i = 0; i < l->pattern_count; i++)
-		l->patterns[i].matched = true;
+		l->patterns[i].is_unchecked = true;
 }
 
 /* An empty `path` stands for files that exist, but are unfinished. */
@@ -305,6 +313,15 @@ static void add_unmatched(struct result_losses *l, const char *element, const ch
 		       path);
 }
 
+static void add_unconfirmed(struct result_losses *l, const char *element, const char *path)
+{
+	l->unmatched_count++;
+	if (l->unmatched_count <= UNMATCHED_NAMED_MAX)
+		report(l, LOSS_UNMATCHED, path,
+		       "%s%s has failed, and its files could not be searched for %s",
+		       element ? "element " : "the job", element ? element : "", path);
+}
+
 /* `element` is NULL for a job that is no array. */
 static void check_patterns(struct result_losses *l, const char *element)
 {
@@ -312,19 +329,29 @@ static void check_patterns(struct result_losses *l, const char *element)
 
 	for (uint32_t i = 0; i < l->pattern_count; i++) {
 		struct pattern *pattern = &l->patterns[i];
+		const bool is_found = pattern->matched || pattern->matched_upload;
+		const bool may_be_found = pattern->is_unchecked || pattern->is_unchecked_upload;
 
-		if (!pattern->matched && !pattern->matched_upload)
+		/* The director has checked the paths of a job that has succeeded. */
+		if (!is_found && !may_be_found)
 			add_unmatched(l, element, pattern->text);
-		pattern->matched = false;
+		else if (!is_found && l->has_failed)
+			add_unconfirmed(l, element, pattern->text);
+		pattern->matched = pattern->is_unchecked = false;
 	}
 	if (l->has_verdict && l->unmatched_count == count_before)
 		add_unmatched(l, element, "");
-	l->has_verdict = false;
+	l->has_verdict = l->has_failed = false;
 }
 
 void result_losses_add_verdict(struct result_losses *l)
 {
 	l->has_verdict = true;
+}
+
+void result_losses_add_failure(struct result_losses *l)
+{
+	l->has_failed = true;
 }
 
 void result_losses_end_element(struct result_losses *l, const char *element)

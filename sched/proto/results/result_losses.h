@@ -16,7 +16,7 @@ enum loss_kind {
 	LOSS_OVERWRITTEN, /* `path` has displaced an earlier attempt's file; reported only a few times */
 	LOSS_EARLIER,   /* only an earlier attempt has written `path`; reported only a few times */
 	LOSS_LINK,      /* the link's target is not in the results; it may exist where they go */
-	LOSS_UNCHECKED, /* further losses may go unreported */
+	LOSS_UNCHECKED, /* warnings may go unreported; a path in doubt is LOSS_UNMATCHED */
 	LOSS_KIND_COUNT,
 };
 
@@ -59,6 +59,8 @@ void result_losses_begin_archive(struct result_losses *losses, uint64_t changed_
 void result_losses_scan(struct result_losses *losses, struct bytes data);
 /* The director has failed the current job or element for its result files. */
 void result_losses_add_verdict(struct result_losses *losses);
+/* The current job or element has not succeeded, so the director has not checked its paths. */
+void result_losses_add_failure(struct result_losses *losses);
 /* After the archives of each element of an array. */
 void result_losses_end_element(struct result_losses *losses, const char *element);
 void result_losses_add_not_run(struct result_losses *losses, uint32_t element_count);
