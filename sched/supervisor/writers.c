@@ -2,7 +2,8 @@
  * script may go on to rename the file.
  *
  * It also covers a process that holds a pipe whose writers have ended, like sort in
- * `cmd > >(sort -o out)`. Any process may have inherited such a pipe, so it fails the job only if it is killed.
+ * `cmd > >(sort -o out)`. Any process may have inherited such a pipe, so it fails the job only if
+ * it is killed after the results have changed.
  *
  * A process that the command has only just started, as in `cmd >out &`, first gets to open its files.
  *
@@ -15,6 +16,7 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
+#include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/wait.h>
@@ -45,6 +47,9 @@ struct open_file {
 
 struct scan {
 	bool has_killed_writer;
+	struct bytes patterns;
+	result_lister *list_results;
+	uint64_t results_version; /* before the processes were scanned */
 	struct descendant *processes;
 	size_t count, capacity;
 	struct open_file *files; /* the regular ones that are open for writing */
@@ -170,11 +175,42 @@ static void mark_writers_of(void *context, const struct stat *result)
 			scan->processes[scan->files[i].process].is_writing = true;
 }
 
+static void add_to_version(void *version, const struct stat *result)
+{
+	const uint64_t fields[] = {result->st_ino, (uint64_t)result->st_size,
+				   (uint64_t)result->st_ctim.tv_sec,
+				   (uint64_t)result->st_ctim.tv_nsec};
+	static const uint8_t key[crypto_shorthash_KEYBYTES];
+	uint8_t hash[crypto_shorthash_BYTES];
+
+	crypto_shorthash(hash, (const uint8_t *)fields, sizeof(fields), key);
+	*(uint64_t *)version += get_u64(hash);
+}
+
+/* Changes when a result is created, written or deleted. */
+static uint64_t read_results_version(const struct scan *scan)
+{
+	uint64_t version = 0;
+
+	scan->list_results(scan->patterns, add_to_version, &version);
+	return version;
+}
+
+static bool has_filter(const struct scan *scan)
+{
+	for (size_t i = 0; i < scan->count; i++)
+		if (scan->processes[i].has_ended_pipe)
+			return true;
+	return false;
+}
+
 static void scan_init(struct scan *scan, struct bytes patterns, result_lister *list_results)
 {
-	*scan = (struct scan){0};
+	*scan = (struct scan){.patterns = patterns, .list_results = list_results};
 	if (!descendants_remain())
 		return;
+	/* In this order, a filter that opens a result meanwhile shows in one of the two. */
+	scan->results_version = read_results_version(scan);
 	scan_processes(scan);
 	if (scan->file_count > 0)
 		list_results(patterns, mark_writers_of, scan);
@@ -190,10 +226,15 @@ static bool has_writer(const struct scan *scan)
 
 static bool has_awaited_process(const struct scan *scan)
 {
-	for (size_t i = 0; i < scan->count; i++)
-		if (scan->processes[i].has_ended_pipe)
-			return true;
-	return has_writer(scan);
+	return has_filter(scan) || has_writer(scan);
+}
+
+/* A filter may have opened a result since the scan. */
+static bool was_writing(const struct scan *scan, const struct descendant *process)
+{
+	if (process->is_writing)
+		return true;
+	return process->has_ended_pipe && read_results_version(scan) != scan->results_version;
 }
 
 static void end_tree(struct scan *scan, pid_t root, int status)
@@ -203,11 +244,10 @@ static void end_tree(struct scan *scan, pid_t root, int status)
 
 		if (process->root != root)
 			continue;
-		/* It may have opened a result since the scan. */
-		const bool was_writing = process->is_writing || process->has_ended_pipe;
+		const bool was_cut_off = WIFSIGNALED(status) && was_writing(scan, process);
 
 		process->is_writing = process->has_ended_pipe = false;
-		if (!was_writing || !WIFSIGNALED(status))
+		if (!was_cut_off)
 			continue;
 		scan->has_killed_writer = true;
 		report("%s (pid %d) was killed by signal %d while it was writing a result",
