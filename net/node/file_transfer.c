@@ -38,6 +38,17 @@ static uint64_t stored_files_limit(const void *context, const struct rpc_request
 	return owner_limits_stored_files(store_map(n->store), &owner);
 }
 
+static void for_each_pending_record(const void *context,
+				    void (*visit)(void *transfer, struct bytes key,
+						  struct bytes record),
+				    void *transfer)
+{
+	const struct node *n = context;
+
+	if (n->director)
+		director_for_each_pending_record(n->director, visit, transfer);
+}
+
 static bool is_leaving(const void *context)
 {
 	return leave_check_has_withdrawn(context) || role_change_may_drop_files(context);
@@ -95,6 +106,7 @@ struct transfer *node_files_open(const struct node *n, const struct node_options
 					 .quota = n->config->files_max ? n->config->files_max
 								       : options->disk_size / 10,
 					 .stored_files_limit = stored_files_limit,
+					 .for_each_pending_record = for_each_pending_record,
 					 .map = n->director ? store_map(n->store) : NULL};
 
 	crypto_generichash(config.ticket_key, sizeof(config.ticket_key),

@@ -237,3 +237,29 @@ void commit_roll_back_all(struct director *d)
 		release_batch(d, batch);
 	}
 }
+
+void director_for_each_pending_record(const struct director *d,
+				      void (*visit)(void *context, struct bytes key,
+						    struct bytes record),
+				      void *context)
+{
+	const struct pending_batch *pending;
+	struct bytes key, record;
+	bool is_delete;
+
+	for (const struct pending_submit *submit = pending_submits_first(&d->pending_submits);
+	     submit; submit = pending_submits_next(submit)) {
+		const struct state_key job_key = state_key_job(submit->job);
+
+		if (submit->batch_token == 0)
+			visit(context, state_key_bytes(&job_key), buffer_bytes(&submit->record));
+	}
+	TAILQ_FOREACH (pending, &d->batches.list, link) {
+		struct batch_reader reader = {.remaining = buffer_bytes(&pending->batch.ops),
+					      .count = pending->batch.count};
+
+		while (batch_reader_next(&reader, &key, &record, &is_delete) == OK)
+			if (!is_delete)
+				visit(context, key, record);
+	}
+}

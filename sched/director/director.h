@@ -180,6 +180,12 @@ struct director_calendar_entry {
  * on a standby. */
 bool director_next_calendar_entry(const struct director *d, struct director_calendar_entry *entry);
 
+/* Visit each record that is not yet known to be committed, including those of new jobs. */
+void director_for_each_pending_record(const struct director *d,
+				      void (*visit)(void *context, struct bytes key,
+						    struct bytes record),
+				      void *context);
+
 /* Returns true with an upload that a job has found damaged, once for each report. */
 bool director_take_suspect_upload(struct director *d, struct blob_id *out);
 

@@ -74,6 +74,19 @@ void scan_mark_admitted(struct blob *blob, void *transfer)
 	t->scan.stale = true;
 }
 
+/* The scan may end before this record is committed. Its files were admitted, and must go on counting
+ * towards their owner's limit. */
+static void visit_pending_record(void *transfer, struct bytes key, struct bytes record)
+{
+	struct job_files files;
+
+	if (references_in_record(key, record, &files) != NEED_ACTIVE)
+		return;
+	parts_for_each(transfer, &files.upload, scan_mark_admitted, transfer);
+	parts_for_each(transfer, &files.input, scan_mark_admitted, transfer);
+	parts_for_each(transfer, &files.checkpoint.blob, scan_mark_admitted, transfer);
+}
+
 void scan_turn(struct transfer *t)
 {
 	struct scan *scan = &t->scan;
@@ -82,6 +95,9 @@ void scan_turn(struct transfer *t)
 		scan->running = true;
 		scan->stale = false;
 		scan->started_us = t->now_us;
+		if (t->config.for_each_pending_record)
+			t->config.for_each_pending_record(t->config.context, visit_pending_record,
+							  t);
 	}
 	for (uint32_t i = 0; scan->running && i < SCAN_BATCH && visit_next(t); i++)
 		continue;

@@ -36,6 +36,11 @@ struct transfer_config {
 	bool (*locate)(const void *context, struct id node, struct peer *out);
 	/* Optional: the limit on stored bytes for the caller of `request`, or UINT64_MAX. */
 	uint64_t (*stored_files_limit)(const void *context, const struct rpc_request *request);
+	/* Optional: visit the records that this node's director is about to write to `map`. */
+	void (*for_each_pending_record)(const void *context,
+					void (*visit)(void *transfer, struct bytes key,
+						      struct bytes record),
+					void *transfer);
 	const void *context;
 };
 
