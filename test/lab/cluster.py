@@ -30,6 +30,8 @@ ROOT = Path(__file__).resolve().parents[2]
 HUB = "10.77.0.254"
 SKIPPED = 77
 POLL_S = 0.05
+# What a probe raises if a file is still empty, a list lacks its row, or a field has no value yet.
+EARLY_STATE_ERRORS = LookupError, StopIteration, ValueError, TypeError, AttributeError
 last_results: deque[subprocess.CompletedProcess] = deque(maxlen=2)
 
 
@@ -58,17 +60,22 @@ sys.excepthook = report_failure
 
 
 def wait_for(description, probe, timeout=60):
-    """Return the first true result of probe(). A failed command or connection counts as false."""
+    """Return the first true result of probe(). A failed command or connection counts as false, as does an early state.
+
+    A failed assertion or malformed text ends the wait at once, so a probe can check what must hold throughout."""
     deadline = time.monotonic() + timeout
     while True:
+        cause = None
         try:
             last = probe()
             if last:
                 return last
-        except (CommandError, OSError) as error:
-            last = error
+        except (json.JSONDecodeError, UnicodeError):
+            raise
+        except (CommandError, OSError, *EARLY_STATE_ERRORS) as error:
+            last = cause = error
         if time.monotonic() > deadline:
-            raise AssertionError(f"timed out waiting for {description}; last result: {last!r}")
+            raise AssertionError(f"timed out waiting for {description}; last result: {last!r}") from cause
         time.sleep(POLL_S)
 
 
