@@ -79,6 +79,19 @@ static int requeue(const char *id)
 	return act_on("requeue", id);
 }
 
+static int refuse_to_hold_started(const struct slurm_jobs *jobs)
+{
+	int code = 0;
+
+	for (uint32_t row = 0; row < jobs->count; row++)
+		if (jobs->items[row]->state != SLURM_PENDING)
+			code = slurm_fail(
+				"cannot hold job %s: it has started, and would run again if it "
+				"were requeued; to prevent that, cancel it",
+				slurm_job_id(jobs->items[row]));
+	return code;
+}
+
 static int change_job(const char *verb, const char *id, const char *limit)
 {
 	struct slurm_jobs jobs = {.states = SLURM_ACTIVE_STATES};
@@ -100,8 +113,9 @@ static int change_job(const char *verb, const char *id, const char *limit)
 			code |= set_time_limit(jobs.items[row], limit);
 		else if (jobs.items[row]->state == SLURM_PENDING)
 			code |= act_on(verb, slurm_decimal(jobs.items[row]->number));
-	if (!strcmp(verb, "hold") && jobs.count == 1 && jobs.items[0]->state != SLURM_PENDING)
-		fail(0, "warning: job %s has started, and will not be held if it is requeued", id);
+	/* The hold of an array's unstarted elements also applies to those that are requeued. */
+	if (!strcmp(verb, "hold") && !has_unstarted)
+		code |= refuse_to_hold_started(&jobs);
 	return code;
 }
 
