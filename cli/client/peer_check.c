@@ -2,8 +2,11 @@
 #include "cli/client/peer_check.h"
 
 #include <pthread.h>
+#include <stdio.h>
 
 #include "core/base/must.h"
+#include "core/proto/listing_query.h"
+#include "core/proto/node_rpc.h"
 #include "core/proto/view.h"
 
 bool peer_check_connect(struct remote *remote, const struct keyring *keyring, struct addr from,
@@ -15,6 +18,45 @@ bool peer_check_connect(struct remote *remote, const struct keyring *keyring, st
 	if (result == CONNECT_HANDSHAKE_TIMEOUT)
 		result = remote_open(remote, keyring, from, peer, PEER_STALLED_TIMEOUT_MS);
 	return result == CONNECT_OK;
+}
+
+bool peer_check_call(const struct keyring *keyring, struct addr from, struct addr peer,
+		     enum rpc_method method, struct bytes arguments, struct buffer *response)
+{
+	struct remote remote;
+
+	if (!peer_check_connect(&remote, keyring, from, peer))
+		return false;
+	const int code =
+		remote_call(&remote, method, id_none, arguments, PEER_STALLED_TIMEOUT_MS, response);
+
+	remote_close(&remote);
+	return code == EXIT_OK;
+}
+
+/* The members of a large cluster do not fit in one response. */
+bool peer_check_read_members(const struct keyring *keyring, struct addr from, struct addr peer,
+			     member_page_visitor *visitor, void *context)
+{
+	AUTO_BUFFER view = BUFFER_INIT(NODE_RPC_SMALL_MAX);
+	struct listing_query page = {0};
+
+	must_ok(members_request_encode(&(struct members_request){.view = VIEW_ALL}, &view));
+	for (uint32_t i = 0; i < MEMBERS_MAX; i++) {
+		AUTO_BUFFER arguments = BUFFER_INIT(NODE_RPC_SMALL_MAX + LISTING_QUERY_MAX);
+		AUTO_BUFFER listing = BUFFER_INIT(FRAME_MAX);
+		AUTO_TABLE members = {0};
+
+		must_ok(listing_query_encode(RPC_MEMBERS, buffer_bytes(&view), &page, &arguments));
+		if (!peer_check_call(keyring, from, peer, RPC_MEMBERS, buffer_bytes(&arguments),
+				     &listing) ||
+		    table_decode(buffer_bytes(&listing), &members) != OK)
+			return false;
+		if (!visitor(context, &members) || members.next.len == 0)
+			return true;
+		snprintf(page.cursor, sizeof(page.cursor), "%.*s", BYTES_ARG(members.next));
+	}
+	return false;
 }
 
 struct addr peer_check_rpc_addr(const char *address)

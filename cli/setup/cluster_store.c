@@ -1,17 +1,13 @@
 /* Reads the store's name from the status of a scheduler. */
 #include "cli/setup/cluster_store.h"
 
-#include <stdio.h>
+#include <string.h>
 
-#include "cli/client/arguments.h"
-#include "cli/client/remote.h"
+#include "cli/client/peer_check.h"
 #include "cli/format/listing_reader.h"
-#include "core/base/must.h"
-#include "core/proto/listing_query.h"
 #include "core/proto/node_columns.h"
 #include "core/proto/node_rpc.h"
 #include "core/proto/status_values.h"
-#include "core/proto/view.h"
 
 #define TIMEOUT_MS     5000
 #define SCHEDULERS_MAX 3u /* to try */
@@ -35,55 +31,39 @@ static struct cluster_store ask_node(const struct keyring *keyring, struct addr 
 	return store;
 }
 
-static struct cluster_store ask_schedulers(const struct keyring *keyring,
-					   const struct table *members)
+struct search {
+	const struct keyring *keyring;
+	struct cluster_store store;
+};
+
+static bool ask_schedulers(void *context, const struct table *members)
 {
-	struct cluster_store store = {""};
+	struct search *search = context;
 	uint32_t tried = 0;
 	struct addr addr;
 
-	for (uint32_t row = 0; row < members->row_count && tried < SCHEDULERS_MAX && !store.name[0];
-	     row++) {
+	for (uint32_t row = 0; row < members->row_count && tried < SCHEDULERS_MAX; row++) {
 		if (!strstr(table_string(members, row, &member_columns[MEMBER_ROLES_TEXT]).s,
 			    ROLE_TEXT_SCHEDULER) ||
 		    addr_parse(table_string(members, row, &member_columns[MEMBER_ADDRESS]).s, 0,
 			       &addr) != OK)
 			continue;
-		store = ask_node(keyring, addr);
+		search->store = ask_node(search->keyring, addr);
+		if (search->store.name[0])
+			return false;
 		tried++;
 	}
-	return store;
-}
-
-/* Asks the schedulers on the page at the cursor, and moves that on. Returns whether a page follows. */
-static bool ask_page(const struct keyring *keyring, struct addr contact, struct listing_query *page,
-		     struct cluster_store *store)
-{
-	AUTO_BUFFER view = BUFFER_INIT(NODE_RPC_SMALL_MAX);
-	AUTO_BUFFER body = BUFFER_INIT(FRAME_MAX);
-	AUTO_TABLE members = {0};
-
-	must_ok(members_request_encode(&(struct members_request){.view = VIEW_ALL}, &view));
-	const struct bytes arguments =
-		ARGUMENTS(listing_query_encode, RPC_MEMBERS, buffer_bytes(&view), page);
-
-	if (!remote_call_once(keyring, contact, RPC_MEMBERS, arguments, TIMEOUT_MS, &body) ||
-	    table_decode(buffer_bytes(&body), &members) != OK)
-		return false;
-	*store = ask_schedulers(keyring, &members);
-	snprintf(page->cursor, sizeof(page->cursor), "%.*s", BYTES_ARG(members.next));
-	return page->cursor[0] != '\0';
+	return true;
 }
 
 struct cluster_store cluster_store_query(const struct keyring *keyring, struct addr contact)
 {
-	struct cluster_store store = ask_node(keyring, contact);
-	struct listing_query page = {0};
-	bool has_more = true;
+	struct search search = {.keyring = keyring, .store = ask_node(keyring, contact)};
 
-	for (uint32_t i = 0; i < MEMBERS_MAX && has_more && !store.name[0]; i++)
-		has_more = ask_page(keyring, contact, &page, &store);
-	return store;
+	if (!search.store.name[0])
+		(void)peer_check_read_members(keyring, (struct addr){0}, contact, ask_schedulers,
+					      &search);
+	return search.store;
 }
 
 bool cluster_store_differs(const struct cluster_store *store, const struct config *config)

@@ -12,33 +12,16 @@
 #include "cli/client/peer_check.h"
 #include "cli/format/listing_reader.h"
 #include "core/base/must.h"
-#include "core/proto/listing_query.h"
 #include "core/proto/node_columns.h"
 #include "core/proto/node_rpc.h"
 #include "core/proto/release.h"
 #include "core/proto/status_values.h"
-#include "core/proto/view.h"
 
 #define RECORD_FILE "node.release"
 #define RECORD      WITAN_VERSION "\n"
 
 /* No further peers are tried after this time. */
 #define SEARCH_MS 3000
-
-/* Appends the response. */
-static bool ask(const struct upgrade_query *query, struct addr peer, enum rpc_method method,
-		struct bytes arguments, struct buffer *response)
-{
-	struct remote remote;
-
-	if (!peer_check_connect(&remote, query->keyring, query->from, peer))
-		return false;
-	const int code =
-		remote_call(&remote, method, id_none, arguments, PEER_STALLED_TIMEOUT_MS, response);
-
-	remote_close(&remote);
-	return code == EXIT_OK;
-}
 
 /* --- Asking a peer for the members --- */
 
@@ -86,36 +69,19 @@ static void count_member(struct census *census, const struct table *members, uin
 		census->upgraded_scheduler = addr;
 }
 
-/* Counts the page at the cursor, and moves that on. It is empty after the last page. */
-static bool count_page(struct census *census, struct listing_query *page)
+static bool count_page(void *census, const struct table *members)
 {
-	AUTO_BUFFER view = BUFFER_INIT(NODE_RPC_SMALL_MAX);
-	AUTO_BUFFER arguments = BUFFER_INIT(NODE_RPC_SMALL_MAX + LISTING_QUERY_MAX);
-	AUTO_BUFFER listing = BUFFER_INIT(FRAME_MAX);
-	AUTO_TABLE members = {0};
-
-	must_ok(members_request_encode(&(struct members_request){.view = VIEW_ALL}, &view));
-	must_ok(listing_query_encode(RPC_MEMBERS, buffer_bytes(&view), page, &arguments));
-	if (!ask(census->query, census->peer, RPC_MEMBERS, buffer_bytes(&arguments), &listing) ||
-	    table_decode(buffer_bytes(&listing), &members) != OK)
-		return false;
-	for (uint32_t row = 0; row < members.row_count; row++)
-		count_member(census, &members, row);
-	snprintf(page->cursor, sizeof(page->cursor), "%.*s", BYTES_ARG(members.next));
+	for (uint32_t row = 0; row < members->row_count; row++)
+		count_member(census, members, row);
 	return true;
 }
 
-/* The members of a large cluster do not fit in one response. */
 static void take_census(void *argument)
 {
 	struct census *census = argument;
-	struct listing_query page = {0};
 
-	for (uint32_t i = 0; i < MEMBERS_MAX && count_page(census, &page); i++)
-		if (!page.cursor[0]) {
-			census->is_answered = true;
-			return;
-		}
+	census->is_answered = peer_check_read_members(census->query->keyring, census->query->from,
+						      census->peer, count_page, census);
 }
 
 /* --- Asking a scheduler for the level --- */
@@ -147,7 +113,8 @@ static void ask_level(void *argument)
 	AUTO_BUFFER status = BUFFER_INIT(FRAME_MAX);
 
 	/* A scheduler that has only just joined has no director, and an empty state. */
-	if (ask(check->query, check->scheduler, RPC_STATUS, RPC_NO_ARGUMENTS, &status) &&
+	if (peer_check_call(check->query->keyring, check->query->from, check->scheduler, RPC_STATUS,
+			    RPC_NO_ARGUMENTS, &status) &&
 	    has_director(buffer_bytes(&status)))
 		check->level = row_number(buffer_bytes(&status), 0,
 					  status_columns[STATUS_SCHEMA_VERSION].name);
