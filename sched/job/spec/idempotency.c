@@ -9,9 +9,14 @@
 #include "core/base/codec.h"
 #include "core/base/must.h"
 
+/* The first letter of a generated key says whether its time is checked. */
+#define PREFIX_TIMED   't'
+#define PREFIX_UNTIMED 'k'
+
 void idempotency_key_generate(uint64_t wall_us, const uint8_t random[16], char out[JOB_KEY_MAX + 1])
 {
-	size_t len = (size_t)snprintf(out, JOB_KEY_MAX + 1, "t%" PRIu64 "-", wall_us / 1000000);
+	size_t len = (size_t)snprintf(out, JOB_KEY_MAX + 1, "%c%" PRIu64 "-", PREFIX_TIMED,
+				      wall_us / 1000000);
 
 	must(len > 0);
 	must(len + 32 <= JOB_KEY_MAX);
@@ -23,7 +28,7 @@ bool idempotency_key_time(const char *key, uint64_t *created_us)
 	uint64_t seconds = 0;
 	const char *cursor = key + 1;
 
-	if (key[0] != 't')
+	if (key[0] != PREFIX_TIMED)
 		return false;
 	for (; *cursor >= '0' && *cursor <= '9' && cursor - key <= 11; cursor++)
 		seconds = seconds * 10 + (uint64_t)(*cursor - '0');
@@ -34,14 +39,25 @@ bool idempotency_key_time(const char *key, uint64_t *created_us)
 	return true;
 }
 
+void idempotency_key_drop_time(char key[JOB_KEY_MAX + 1], struct buffer *encoded)
+{
+	char *encoded_key = encoded ? memmem(encoded->data, encoded->len, key, strlen(key)) : NULL;
+
+	must(encoded == NULL || encoded_key != NULL);
+	must(key[0] == PREFIX_TIMED);
+	key[0] = PREFIX_UNTIMED;
+	if (encoded_key)
+		encoded_key[0] = PREFIX_UNTIMED;
+}
+
 bool idempotency_key_is_chosen(const char *key)
 {
 	char timed[JOB_KEY_MAX + 1];
 	uint64_t created_us;
 
 	snprintf(timed, sizeof(timed), "%s", key);
-	if (timed[0] == 'k')
-		timed[0] = 't';
+	if (timed[0] == PREFIX_UNTIMED)
+		timed[0] = PREFIX_TIMED;
 	return key[0] != '\0' && !idempotency_key_time(timed, &created_us);
 }
 

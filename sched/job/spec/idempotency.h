@@ -18,7 +18,11 @@ void idempotency_key_generate(uint64_t wall_us, const uint8_t random[16],
 			      char out[JOB_KEY_MAX + 1]);
 /* Extract the creation time. Returns false if the key is not a generated one. */
 bool idempotency_key_time(const char *key, uint64_t *created_us);
-/* Whether a user has chosen the key. A client whose clock is wrong sends a generated one as `kSECONDS-HEX`. */
+/* Turn a generated key into one whose timestamp is not checked; the cluster keeps those for a day.
+ * Use it when the director rejects the key because the clocks differ (EXIT_CONFIG), and only if no
+ * earlier try can have been accepted. Also patches the key in `encoded`, unless that is NULL. */
+void idempotency_key_drop_time(char key[JOB_KEY_MAX + 1], struct buffer *encoded);
+/* Whether a user has chosen the key: it is not a generated one, with or without its time. */
 bool idempotency_key_is_chosen(const char *key);
 
 /* Replace `key` with one that is private to the named principal. A generated key keeps its time. */
