@@ -16,6 +16,7 @@
 #include "cli/job/sweep/failed_elements.h"
 #include "cli/job/sweep/gather.h"
 #include "cli/job/sweep/results_directory.h"
+#include "cli/job/sweep/sweep_inputs.h"
 #include "sched/api/column_reader.h"
 #include "sched/api/job_columns.h"
 #include "sched/api/job_rerun.h"
@@ -47,6 +48,7 @@ struct job_facts {
 	struct id id, array;
 	bool has_ended, has_succeeded, is_cancelled;
 	bool has_upload, has_downloads;
+	uint64_t ended_us;
 };
 
 /* Leaves the message in the client's `error`. */
@@ -71,6 +73,7 @@ static int read_facts(struct client *c, const char *job, struct job_facts *out)
 		.has_ended = succeeded.kind != CELL_NIL,
 		.has_succeeded = succeeded.number != 0,
 		.is_cancelled = bytes_equal(state, bytes_str(job_state_name(JOB_CANCELLED))),
+		.ended_us = column_read(&table, 0, &job_columns[JOB_COLUMN_ENDED]).number,
 		.has_upload = column_read(&table, 0, &job_columns[JOB_COLUMN_UPLOAD_BYTES]).number,
 		.has_downloads =
 			column_read(&table, 0, &job_columns[JOB_COLUMN_DOWNLOAD]).text.len};
@@ -284,5 +287,9 @@ int job_rerun_run(struct command_context *ctx)
 		code = gather_check_job(ctx->line, ctx->client, id_text(job.id).s);
 	if (code == EXIT_OK)
 		code = retry(ctx->line, ctx->client, &job, &limits);
-	return code == EXIT_OK ? wait_and_gather(ctx, &job) : code;
+	if (code != EXIT_OK)
+		return code;
+	sweep_inputs_record_rerun(job.id, job.ended_us,
+				  job.has_upload && !option_is_set(ctx->line, "--keep-files"));
+	return wait_and_gather(ctx, &job);
 }

@@ -25,7 +25,7 @@
 #include "cli/job/sweep/element_values.h"
 #include "cli/job/sweep/results_table.h"
 #include "cli/job/sweep/row_contents.h"
-#include "cli/job/sweep/sweep_inputs.h"
+#include "cli/job/sweep/shared_files.h"
 #include "core/base/backoff.h"
 #include "core/base/grow.h"
 #include "core/base/must.h"
@@ -54,7 +54,7 @@ struct gatherer {
 	struct job_elements job;
 	struct gather_output *output; /* may be NULL */
 	bool is_catching_up;
-	uint64_t rerun_shared; /* see sweep_inputs_of_rerun() */
+	struct shared_files shared_files; /* of the job, with its reruns */
 	struct results_directory *directory;
 	struct buffer header_line;
 	struct table_inputs input_names; /* read from the header, once there is one */
@@ -248,15 +248,16 @@ static void name_inputs(struct gatherer *g, struct columns *inputs)
 		inputs->names[i] = g->input_names.columns.names[i];
 }
 
-/* Call before write_row(). A rerun has given its files only to the elements that had not succeeded. */
-static void record_origin(const struct gatherer *g, struct results_entry *entry)
+static void record_origin(const struct gatherer *g, const struct job_detail *detail,
+			  struct results_entry *entry)
 {
 	const struct result_origin *origin = &g->directory->header.origin;
-	const bool is_rerun = g->rerun_shared != 0 && entry->line.len > 0 && !entry->has_succeeded;
+	const uint64_t rerun_shared = shared_files_of_rerun(
+		&g->shared_files, job_detail_cell(detail, JOB_COLUMN_STARTED).number);
 
 	entry->origin.command = origin->command;
 	entry->origin.secrets = origin->secrets;
-	entry->origin.shared = is_rerun ? g->rerun_shared : origin->shared;
+	entry->origin.shared = rerun_shared != 0 ? rerun_shared : origin->shared;
 	if (entry->origin.file_times == 0) /* otherwise the row has files of its own */
 		entry->origin.file_times = origin->file_times;
 }
@@ -349,7 +350,7 @@ static bool visit_element(struct gatherer *g, const struct job_detail *detail,
 		g->is_catching_up && is_current && entry->line.len > 0 && !g->needs_save;
 
 	if (entry->line.len == 0)
-		record_origin(g, entry);
+		record_origin(g, detail, entry);
 	write_row(g, detail, element);
 	g->needs_save = !skips_save;
 	mark_ended(g, element);
@@ -423,7 +424,7 @@ static int visit_batch(struct gatherer *g, struct batch *batch)
 		code = element_store_copy(&g->store, copies, count);
 	for (uint32_t i = 0; i < count && copied[i]->gap != GAP_COUNT; i++) {
 		copied[i]->needs_confirmation = copied[i]->entry.receipt != 0;
-		record_origin(g, &copied[i]->entry);
+		record_origin(g, copies[i].detail, &copied[i]->entry);
 		write_row(g, copies[i].detail, copied[i]);
 		mark_ended(g, copied[i]);
 	}
@@ -775,17 +776,12 @@ static void gatherer_fini(struct gatherer *g)
 	buffer_fini(&g->job.range_storage);
 }
 
-/* Of the commands that gather, only `job rerun` uploads without submitting. */
-static bool is_rerun(const struct command_line *line)
-{
-	return option_is_known(line, "--upload") && !option_is_known(line, "--resume");
-}
-
 int gather_results(const struct command_line *line, struct client *c, const char *job,
 		   struct gather_options options)
 {
 	volatile sig_atomic_t *const callers_flag = c->interrupted;
 	struct results_directory opened = {.fd = -1};
+	AUTO_BUFFER shared_storage = BUFFER_INIT(SHARED_FILES_RECORD_MAX);
 	struct gatherer g = {.c = c,
 			     .output = options.output,
 			     .is_catching_up = options.is_catching_up,
@@ -805,8 +801,8 @@ int gather_results(const struct command_line *line, struct client *c, const char
 	if (code == EXIT_OK && !options.directory)
 		code = results_directory_open(&opened, option_value(line, "--results"), g.job.job,
 					      option_value(line, "--results-by"));
-	if (code == EXIT_OK && is_rerun(line))
-		g.rerun_shared = sweep_inputs_of_rerun(g.job.job);
+	if (code == EXIT_OK)
+		g.shared_files = shared_files_load(g.job.job, &shared_storage);
 	if (code == EXIT_OK)
 		code = gather(&g);
 	if (g.output)

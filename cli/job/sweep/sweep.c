@@ -127,7 +127,7 @@ int sweep_open(struct sweep *sweep, const struct command_line *line, struct subm
 /* Otherwise the key stays, in case the request is still on its way. */
 static int find_unanswered_job(struct results_directory *d, struct client *c)
 {
-	struct submission_query query;
+	struct submission_query query = {0};
 	struct submit_response response;
 	struct bytes body;
 
@@ -265,7 +265,7 @@ static const uint64_t *known_outputs(const struct results_directory *d, uint64_t
 int sweep_make_plan(struct sweep *sweep, struct client *c, const struct job_array *followed)
 {
 	struct submission *submission = sweep->submission;
-	struct sweep_inputs files = {0};
+	struct sweep_inputs *files = &sweep->files;
 
 	if (!option_is_set(sweep->line, "--results") || submission->method != RPC_SUBMIT)
 		return EXIT_OK;
@@ -285,17 +285,16 @@ int sweep_make_plan(struct sweep *sweep, struct client *c, const struct job_arra
 		code = sweep_inputs_read(
 			sweep->line, submission, &spec, &range,
 			needs_file_times(sweep->directory.entries),
-			known_outputs(&sweep->directory, sweep->start.origin.command), &files);
+			known_outputs(&sweep->directory, sweep->start.origin.command), files);
 	sweep->start.secrets_key_id = sweep->directory.header.secrets_key_id;
 	if (code == EXIT_OK)
 		sweep->start.origin.secrets =
 			secrets_hash(spec.exec_options.secrets, &sweep->start.secrets_key_id);
-	files.secrets = sweep->start.origin.secrets;
-	sweep->start.origin.shared = files.shared;
-	sweep->start.origin.outputs = files.outputs;
-	if (code == EXIT_OK && (sweep->is_resumed || files.own.len + files.named.len > 0))
-		code = plan_rows(sweep, &range, &files, followed);
-	sweep_inputs_fini(&files);
+	files->secrets = sweep->start.origin.secrets;
+	sweep->start.origin.shared = files->shared;
+	sweep->start.origin.outputs = files->outputs;
+	if (code == EXIT_OK && (sweep->is_resumed || files->own.len + files->named.len > 0))
+		code = plan_rows(sweep, &range, files, followed);
 	return code;
 }
 
@@ -397,6 +396,8 @@ int sweep_record_submission(struct sweep *sweep, struct client *c, int code, str
 {
 	struct results_directory *d = &sweep->directory;
 
+	if (code == EXIT_OK && sweep->files.shared != 0)
+		shared_files_save(job, &sweep->files.shared_files);
 	if (!sweep->is_resumed && code == EXIT_OK && option_is_set(sweep->line, "--results"))
 		results_directory_record_job(option_value(sweep->line, "--results"), job,
 					     option_value(sweep->line, "--results-by"),
@@ -439,6 +440,7 @@ void sweep_fini(struct sweep *sweep)
 {
 	results_directory_close(&sweep->directory);
 	sweep_plan_fini(&sweep->plan);
+	sweep_inputs_fini(&sweep->files);
 	buffer_fini(&sweep->header_line);
 	buffer_fini(&sweep->replaced_numbers);
 }

@@ -11,6 +11,7 @@
 
 #include "cli/job/sweep/gather.h"
 #include "cli/job/sweep/resume_report.h"
+#include "cli/job/sweep/sweep_inputs.h"
 
 #define RESUME_OPTION                                                                              \
 	{                                                                                          \
@@ -26,6 +27,7 @@ struct sweep {
 	enum earlier_rows earlier_rows;
 	struct results_directory directory; /* open only with --resume */
 	struct results_start start;
+	struct sweep_inputs files;
 	struct sweep_plan plan;
 	struct buffer header_line;
 	struct results_header earlier_header; /* to restore, if the job is refused */

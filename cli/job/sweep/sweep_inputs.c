@@ -9,8 +9,8 @@
 #include <unistd.h>
 
 #include "cli/base/fail.h"
+#include "cli/base/files.h"
 #include "cli/job/files/files_child.h"
-#include "cli/job/files/job_sources.h"
 #include "cli/job/submit/standard_input.h"
 #include "cli/job/sweep/file_rows.h"
 #include "cli/job/sweep/named_files.h"
@@ -139,6 +139,19 @@ static void mix_file(void *context, const char *path)
 	*hash = mix_number(*hash, hash_in_place(path));
 }
 
+/* `job rerun` may be called in another directory. A link in the path may change, and is not resolved. */
+static void list_shared_file(void *paths, const char *path)
+{
+	char directory[PATH_MAX];
+
+	if (path[0] != '/' && getcwd(directory, sizeof(directory))) {
+		buffer_must_append(paths, bytes_str(directory));
+		buffer_must_append(paths, BYTES("/"));
+	}
+	buffer_must_append(paths, bytes_str(path));
+	buffer_must_append(paths, END_OF_PATH);
+}
+
 struct named_by_rows {
 	struct named_files *files;
 	struct buffer *hashes;
@@ -161,12 +174,12 @@ static void add_named_files(const struct line_file *table, const struct job_spec
 {
 	struct named_files files;
 	struct named_by_rows named = {.files = &files, .hashes = &out->named};
-	const uint64_t without_files = out->shared;
 	struct columns columns;
 
 	sweep_read_columns(table, &columns);
 	named_files_init(&files, spec, uploads, &columns, known_outputs ? *known_outputs : 0);
-	named_files_visit(&files, &columns, false, mix_file, &out->shared);
+	named_files_visit(&files, &columns, false, list_shared_file, &out->in_place);
+	out->shared_files.in_place = buffer_bytes(&out->in_place);
 	if (table->lines.count > 0)
 		visit_rows(table, range, add_named_by_row, &named);
 	else if (named_files_depend_on_row(&files, &columns) &&
@@ -174,7 +187,7 @@ static void add_named_files(const struct line_file *table, const struct job_spec
 		visit_indexes(range, &columns, add_named_by_row, &named);
 	if (!named.has_any)
 		buffer_clear(&out->named);
-	out->coverage.has_files_in_place = named.has_any || out->shared != without_files;
+	out->coverage.has_files_in_place = named.has_any || out->in_place.len > 0;
 	out->outputs = known_outputs ? *known_outputs : ~files.found;
 	named_files_fini(&files);
 }
@@ -186,8 +199,8 @@ static void add_files_in_place(const struct line_file *table, const struct job_s
 	struct columns columns;
 
 	add_named_files(table, spec, uploads, range, known_outputs, out);
-	if (spec->exec_options.image.mounts.len > 0)
-		out->shared = mix(out->shared, spec->exec_options.image.mounts);
+	buffer_must_append(&out->mounts, spec->exec_options.image.mounts);
+	out->shared_files.mounts = buffer_bytes(&out->mounts);
 	columns_read(buffer_bytes(&table->columns), &columns);
 	if (spec->directory[0] && !table->path[0] && file_rows_have_columns(&columns)) {
 		out->coverage.has_files_in_place = true;
@@ -246,11 +259,9 @@ static int ask_helper(const struct upload_origin *shared, const char *unread_tab
 		      struct bytes rows, struct buffer *answer)
 {
 	AUTO_BUFFER arguments = BUFFER_INIT(SIZE_MAX);
-	char absolute[PATH_MAX];
 	struct files_child child;
 
-	if (unread_table[0] && realpath(unread_table, absolute))
-		buffer_must_append(&arguments, bytes_str(absolute));
+	buffer_must_append(&arguments, bytes_str(unread_table));
 	buffer_must_append(&arguments, END_OF_PATH);
 	buffer_must_append(&arguments, buffer_bytes(&shared->paths));
 	if (!files_child_start(&child, rereads ? DIGEST_REREAD_VERB : DIGEST_VERB,
@@ -271,13 +282,15 @@ static int add_uploads(const struct row_uploads *uploads, const struct line_file
 	AUTO_BUFFER answer = BUFFER_INIT(SIZE_MAX);
 	const size_t row_count = uploads->own.len > 0 ? job_array_count(range) : 0;
 
+	if (!realpath(find_unread_table(table, spec), out->shared_files.unread_table))
+		out->shared_files.unread_table[0] = '\0';
 	if (row_count > 0)
 		visit_rows(table, range, list_row, &paths);
 	const int code =
 		paths.is_full ? fail(EXIT_USAGE,
 				     "the upload paths of all rows exceed %u MiB; split the rows",
 				     PREPARE_ROWS_MAX >> 20)
-			      : ask_helper(&uploads->shared, find_unread_table(table, spec),
+			      : ask_helper(&uploads->shared, out->shared_files.unread_table,
 					   rereads, buffer_bytes(&paths.list), &answer);
 
 	buffer_fini(&paths.list);
@@ -286,7 +299,7 @@ static int add_uploads(const struct row_uploads *uploads, const struct line_file
 	if (answer.len != (1 + row_count) * sizeof(uint64_t))
 		return fail(EXIT_ERROR, "witan-files is of another version");
 	if (uploads->shared.paths.len > 0)
-		out->shared = mix_number(out->shared, get_u64(answer.data));
+		out->shared_files.upload = get_u64(answer.data);
 	buffer_must_append(&out->own,
 			   bytes_of(answer.data + sizeof(uint64_t), answer.len - sizeof(uint64_t)));
 	return EXIT_OK;
@@ -295,6 +308,21 @@ static int add_uploads(const struct row_uploads *uploads, const struct line_file
 /* --- All of them --- */
 
 #define NO_SHARED_FILES 1u
+
+static uint64_t hash_shared(const struct shared_files *files)
+{
+	uint64_t hash = NO_SHARED_FILES;
+
+	if (files->upload != 0)
+		hash = mix_number(hash, files->upload);
+	for (struct bytes rest = files->in_place; rest.len > 0;) {
+		const char *path = (const char *)bytes_split(rest, '\0', &rest).data;
+
+		if (file_is_regular(path))
+			mix_file(&hash, path);
+	}
+	return files->mounts.len > 0 ? mix(hash, files->mounts) : hash;
+}
 
 int sweep_inputs_read(const struct command_line *line, const struct submission *submission,
 		      const struct job_spec *spec, const struct job_array *range,
@@ -305,11 +333,12 @@ int sweep_inputs_read(const struct command_line *line, const struct submission *
 	AUTO_ROW_UPLOADS uploads = {0};
 	int code = file_options_read_uploads(line, &submission->uploads, table, &uploads);
 
-	*out = (struct sweep_inputs){.shared = NO_SHARED_FILES,
-				     .coverage.has_shared_uploads = uploads.shared.paths.len > 0,
+	*out = (struct sweep_inputs){.coverage.has_shared_uploads = uploads.shared.paths.len > 0,
 				     .own = BUFFER_INIT(SIZE_MAX),
 				     .named = BUFFER_INIT(SIZE_MAX),
-				     .file_times = BUFFER_INIT(SIZE_MAX)};
+				     .file_times = BUFFER_INIT(SIZE_MAX),
+				     .in_place = BUFFER_INIT(SIZE_MAX),
+				     .mounts = BUFFER_INIT(SIZE_MAX)};
 	const bool has_uploads = uploads.shared.paths.len + uploads.own.len > 0;
 
 	if (code == EXIT_OK && has_uploads)
@@ -320,6 +349,7 @@ int sweep_inputs_read(const struct command_line *line, const struct submission *
 	if (code == EXIT_OK)
 		add_files_in_place(table, spec, has_uploads ? &uploads.shared : NULL, range,
 				   known_outputs, out);
+	out->shared = hash_shared(&out->shared_files);
 	return code;
 }
 
@@ -346,6 +376,8 @@ void sweep_inputs_fini(struct sweep_inputs *inputs)
 	buffer_fini(&inputs->own);
 	buffer_fini(&inputs->named);
 	buffer_fini(&inputs->file_times);
+	buffer_fini(&inputs->in_place);
+	buffer_fini(&inputs->mounts);
 }
 
 int sweep_inputs_add_stdin(const struct command_line *line, struct client *c, uint64_t *command)
@@ -363,14 +395,25 @@ int sweep_inputs_add_stdin(const struct command_line *line, struct client *c, ui
 	return code;
 }
 
-uint64_t sweep_inputs_of_rerun(struct id job)
+static uint64_t digest_new_upload(struct id job, const char *unread_table)
 {
 	AUTO_UPLOAD_ORIGIN origin = {.paths = BUFFER_INIT(FRAME_MAX)};
 	AUTO_BUFFER answer = BUFFER_INIT(SIZE_MAX);
 
-	if (job_sources_have_row_uploads(job) || !upload_origin_load(job, &origin) ||
-	    ask_helper(&origin, "", false, BYTES(""), &answer) != EXIT_OK ||
+	if (!upload_origin_load(job, &origin) ||
+	    ask_helper(&origin, unread_table, false, BYTES(""), &answer) != EXIT_OK ||
 	    answer.len != sizeof(uint64_t))
-		return 0;
-	return mix_number(NO_SHARED_FILES, get_u64(answer.data));
+		return DIGEST_UNREADABLE;
+	return get_u64(answer.data);
+}
+
+void sweep_inputs_record_rerun(struct id job, uint64_t ended_us, bool has_new_upload)
+{
+	AUTO_BUFFER storage = BUFFER_INIT(SHARED_FILES_RECORD_MAX);
+	struct shared_files files = shared_files_load(job, &storage);
+
+	if (has_new_upload)
+		files.upload = digest_new_upload(job, files.unread_table);
+	if (has_new_upload || storage.len > 0)
+		shared_files_save_rerun(job, files, ended_us, hash_shared(&files));
 }

@@ -4,6 +4,7 @@
 
 #include "cli/job/submit/submission.h"
 #include "cli/job/sweep/result_origin.h"
+#include "cli/job/sweep/shared_files.h"
 #include "sched/job/arrays/columns.h"
 
 /* Starts zeroed. */
@@ -13,6 +14,8 @@ struct sweep_inputs {
 	struct origin_coverage coverage;
 	/* 64 bits for each selected row, or one value for all. Each may be empty. */
 	struct buffer own, named, file_times;
+	struct shared_files shared_files; /* what `shared` is the hash of */
+	struct buffer in_place, mounts;   /* storage for those */
 };
 
 /* They borrow from `inputs`. */
@@ -29,5 +32,5 @@ void sweep_inputs_fini(struct sweep_inputs *inputs);
 
 /* Mix standard input into the hash of the command. It can still be read afterwards. */
 int sweep_inputs_add_stdin(const struct command_line *line, struct client *c, uint64_t *command);
-/* The `shared` of the files that `job rerun` has uploaded, or 0 if it has replaced none. */
-uint64_t sweep_inputs_of_rerun(struct id job);
+/* After `job rerun` of a job that had ended at `ended_us`: record the hash of the files that it has now. */
+void sweep_inputs_record_rerun(struct id job, uint64_t ended_us, bool has_new_upload);

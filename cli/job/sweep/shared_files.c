@@ -1,0 +1,66 @@
+/* Encodes and decodes the record of a sweep's shared files. */
+#include "cli/job/sweep/shared_files.h"
+
+#include "cli/job/files/job_notes.h"
+#include "core/base/bytes_ops.h"
+#include "core/base/codec.h"
+
+#define SUFFIX ".shared"
+/* A rerun is its time and its hash. They are in the order in which they were made. */
+#define RERUN_SIZE (2 * sizeof(uint64_t))
+
+CODEC_TABLE(shared_files, shared_files, FIELD_U64(upload), FIELD_STR(unread_table),
+	    FIELD_BIN(in_place, SHARED_FILES_RECORD_MAX), FIELD_BIN(mounts, SHARED_FILES_RECORD_MAX),
+	    FIELD_BIN(reruns, SHARED_FILES_RECORD_MAX));
+
+bool shared_files_decode(struct bytes record, struct shared_files *out)
+{
+	if (codec_decode(shared_files_table(), record, out) != OK)
+		return false;
+	const struct bytes paths = out->in_place;
+
+	return out->reruns.len % RERUN_SIZE == 0 &&
+	       (paths.len == 0 || paths.data[paths.len - 1] == '\0');
+}
+
+void shared_files_save(struct id job, const struct shared_files *files)
+{
+	AUTO_BUFFER record = BUFFER_INIT(SHARED_FILES_RECORD_MAX);
+
+	if (codec_encode(shared_files_table(), files, &record) == OK)
+		job_notes_save(job, SUFFIX, buffer_bytes(&record));
+}
+
+struct shared_files shared_files_load(struct id job, struct buffer *storage)
+{
+	struct shared_files files;
+
+	if (job_notes_load(job, SUFFIX, storage) &&
+	    shared_files_decode(buffer_bytes(storage), &files))
+		return files;
+	return (struct shared_files){0};
+}
+
+void shared_files_save_rerun(struct id job, struct shared_files files, uint64_t after_us,
+			     uint64_t shared)
+{
+	AUTO_BUFFER reruns = BUFFER_INIT(SHARED_FILES_RECORD_MAX + RERUN_SIZE);
+	uint8_t rerun[RERUN_SIZE];
+
+	put_u64(rerun, after_us);
+	put_u64(rerun + sizeof(uint64_t), shared);
+	buffer_must_append(&reruns, files.reruns);
+	buffer_must_append(&reruns, bytes_of(rerun, sizeof(rerun)));
+	files.reruns = buffer_bytes(&reruns);
+	shared_files_save(job, &files);
+}
+
+uint64_t shared_files_of_rerun(const struct shared_files *files, uint64_t started_us)
+{
+	uint64_t shared = 0;
+
+	for (size_t i = 0; i < files->reruns.len; i += RERUN_SIZE)
+		if (get_u64(files->reruns.data + i) < started_us)
+			shared = get_u64(files->reruns.data + i + sizeof(uint64_t));
+	return shared;
+}

@@ -1,0 +1,32 @@
+/* Remembers what the hash of a sweep's shared files (result_origin.h) was made of, and the hash after each
+ * `witan job rerun`. So the rows that run again get the version that `--resume` would compute, whichever
+ * command gathers them. The record is in the user's cache, like that of upload_origin.h. */
+#pragma once
+
+#include <limits.h>
+#include <stdbool.h>
+
+#include "core/base/bytes.h"
+#include "core/base/id.h"
+
+#define SHARED_FILES_RECORD_MAX (4u << 20)
+
+struct shared_files {
+	uint64_t upload;             /* the digest of the job's shared upload; 0 if it has none */
+	char unread_table[PATH_MAX]; /* which that digest leaves out; absolute, or "" */
+	struct bytes in_place;       /* absolute paths, each ending with NUL */
+	struct bytes mounts;         /* of the image */
+	struct bytes reruns;         /* see shared_files_save_rerun() */
+};
+
+/* The result borrows from `record`. */
+bool shared_files_decode(struct bytes record, struct shared_files *out);
+/* A failure is silent. `--resume` then asks about the rows that have run again. */
+void shared_files_save(struct id job, const struct shared_files *files);
+/* The result borrows from `storage`. It is zeroed if there is no record. */
+struct shared_files shared_files_load(struct id job, struct buffer *storage);
+/* Save them, and that what starts after `after_us`, by the cluster's clock, has the hash `shared`. */
+void shared_files_save_rerun(struct id job, struct shared_files files, uint64_t after_us,
+			     uint64_t shared);
+/* The hash for a row that started at this time, or 0 if no rerun came before it. */
+uint64_t shared_files_of_rerun(const struct shared_files *files, uint64_t started_us);
