@@ -12,6 +12,7 @@
 #include "cli/job/sweep/sweep_checks.h"
 #include "cli/session/terminal_job.h"
 #include "core/proto/node_rpc.h"
+#include "net/session/input_key.h"
 #include "sched/api/jobs.h"
 #include "sched/job/file/service.h"
 
@@ -144,11 +145,22 @@ int command_send_files(struct command_context *ctx, struct submission *submissio
 				 &submission->line_file, &submission->request, has_results);
 }
 
+static struct job_stdin serve_or_withhold_input(struct input_key *key)
+{
+	struct job_stdin input = {.is_withheld = key == NULL};
+
+	if (key) {
+		input_key_init(key);
+		id_format(session_id_of(key->public_key), input.session);
+	}
+	return input;
+}
+
 int command_send_submission(struct command_context *ctx, struct submission *submission,
 			    struct id *job)
 {
-	if (id_is_none(ctx->terminal))
-		submission->input = standard_input_for_job(ctx->line, ctx->input_session);
+	if (id_is_none(ctx->terminal) && standard_input_is_pending(ctx->line))
+		submission->input = serve_or_withhold_input(ctx->input_key);
 	const int code = submission_send(submission, ctx->client, job);
 
 	if (code != EXIT_OK)

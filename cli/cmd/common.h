@@ -25,8 +25,9 @@ struct command_context {
 	/* The result of loading `config`. Only SETTINGS_DIAGNOSE commands can see a failure. */
 	int config_code;
 	char config_error[CONFIG_ERROR_MAX];
-	struct id terminal;      /* `run --pty`: the session of the job to submit */
-	struct id input_session; /* `run`: the session through which it can serve standard input */
+	struct id terminal; /* `run --pty`: the session of the job to submit */
+	struct input_key
+		*input_key; /* `run`: receives the key, if a session serves standard input */
 	char unsent_input_file
 		[PATH_MAX]; /* set by command_prepare_submission(); see cli/job/sweep/sweep_checks.h */
 };

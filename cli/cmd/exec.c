@@ -410,6 +410,14 @@ static bool has_failed_command(const struct exec *exec)
 	return false;
 }
 
+static int withhold_input(const struct command_context *ctx, struct job_stdin *input)
+{
+	input->is_withheld = standard_input_is_pending(ctx->line);
+	const int code = standard_input_check_level(ctx->client, client_call, false, input);
+
+	return code == EXIT_OK ? code : fail(code, "%s", ctx->client->error);
+}
+
 static int run_exec(struct command_context *ctx)
 {
 	struct exec exec = {.client = ctx->client, .format = ctx->format};
@@ -422,9 +430,10 @@ static int run_exec(struct command_context *ctx)
 	if (code == EXIT_OK)
 		code = file_options_send_input(ctx->line, NULL, ctx->client,
 					       &exec.submission.spec.exec_options.files);
+	if (code == EXIT_OK)
+		code = withhold_input(ctx, &exec.submission.spec.input);
 	if (code == EXIT_OK) {
 		exec.started_ms = monotonic_ms();
-		exec.submission.spec.input = standard_input_for_job(ctx->line, id_none);
 		code = follow_tasks(&exec);
 		if (exec.submission.spec.input.is_withheld && has_failed_command(&exec))
 			standard_input_advise();

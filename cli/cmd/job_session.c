@@ -35,6 +35,7 @@ static int open_session(struct command_context *ctx, struct session_open_request
 {
 	int code = session_address_init(address, ctx->line);
 
+	input_key_init(&address->key);
 	if (code == EXIT_OK)
 		code = command_connect(ctx);
 	if (code == EXIT_OK)

@@ -380,10 +380,12 @@ static int run_job(struct command_context *ctx)
 
 	if (code != EXIT_OK)
 		return code;
-	if (on_terminal)
+	if (on_terminal) {
+		input_key_init(&address.key);
 		ctx->terminal = session_id_of(address.key.public_key);
-	else
-		ctx->input_session = session_id_of(address.key.public_key);
+	} else {
+		ctx->input_key = &address.key;
+	}
 	code = command_prepare_submission(ctx, &submission);
 	if (code == EXIT_OK)
 		code = sweep_open(&sweep, ctx->line, &submission);
@@ -391,6 +393,7 @@ static int run_job(struct command_context *ctx)
 		code = submit(&run);
 	const bool serves_input = submission.input.session[0];
 
+	ctx->input_key = NULL;
 	submission_fini(&submission);
 	if (code == EXIT_OK && on_terminal)
 		code = follow_terminal(&run, &address);

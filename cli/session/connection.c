@@ -28,7 +28,6 @@ int session_address_init(struct session_address *address, const struct command_l
 		     timeout_us / 1000 > SESSION_TIMEOUT_MAX_MS))
 		return fail(EXIT_USAGE, "--disconnect-timeout takes 1s to 7d, not `%s`", text);
 	*address = (struct session_address){.timeout_ms = (uint32_t)(timeout_us / 1000)};
-	input_key_init(&address->key);
 	return EXIT_OK;
 }
 

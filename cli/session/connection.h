@@ -32,7 +32,7 @@ struct session_connection {
 	bool job_ended;
 };
 
-/* Create a key, and read DISCONNECT_TIMEOUT_OPTION. Prints any error and returns the exit code. */
+/* Read DISCONNECT_TIMEOUT_OPTION. The caller creates the key. Prints any error and returns the exit code. */
 MUST_USE int session_address_init(struct session_address *address, const struct command_line *line);
 /* Whether the helper is ready: EXIT_OK, or an exit code with the client's `error` set. `may_appear`
  * then tells whether to try again. Completes the address's key. */

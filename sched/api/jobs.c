@@ -13,7 +13,7 @@ CODEC(submit_response,
       FIELD_U64(position),
       FIELDS_IF_SET(FIELD_STR(warning)));
 
-CODEC(submission_query, FIELD_STR(key));
+CODEC(submission_query, FIELD_STR(key), FIELDS_IF_SET(FIELD_BOOL(checks_input)));
 
 enum err job_request_encode(const char *prefix, struct buffer *out)
 {

@@ -27,6 +27,10 @@ MUST_USE enum err submit_response_decode(struct bytes body, struct submit_respon
 
 struct submission_query {
 	char key[JOB_KEY_MAX + 1];
+	/* UPGRADE_FROM(0.6.0): with an empty key, this asks instead whether a job may have a job_stdin.
+	 * The response is empty if so, and otherwise EXIT_USAGE, which is also what 0.6.0 answers. Stop
+	 * asking, but go on answering for one more release. */
+	bool checks_input;
 };
 
 MUST_USE enum err submission_query_encode(const struct submission_query *query, struct buffer *out);

@@ -9,7 +9,6 @@
 #include "cli/base/fail.h"
 #include "cli/client/arguments.h"
 #include "cli/job/submit/idempotency_key.h"
-#include "cli/job/submit/standard_input.h"
 #include "core/base/bytes_ops.h"
 #include "core/base/must.h"
 #include "sched/job/spec/certified_label.h"
@@ -56,8 +55,6 @@ static void send_submit(struct exec_task *task, struct client *c)
 
 	snprintf(constraint, sizeof(constraint), "node=%s", id_text(task->node).s);
 	memcpy(submission.key, task->key, sizeof(submission.key));
-	if (task->drops_input)
-		submission.spec.input = (struct job_stdin){0};
 	/* Another worker could take the id as its name, so the certified constraints still apply. */
 	must_ok(certified_constraints_copy(constraint, submission.spec.constraints, &encoded));
 	submission.spec.constraints = buffer_bytes(&encoded);
@@ -315,11 +312,6 @@ bool exec_task_handle_response(struct exec_task *task, uint64_t request_id,
 		idempotency_key_drop_time(task->key, NULL);
 	} else if (response->code != EXIT_OK && client_is_retryable(response->code)) {
 		task->retry_at_ms = monotonic_ms() + RETRY_MS;
-	} else if (response->code == EXIT_USAGE && id_is_none(task->job) && !task->drops_input &&
-		   job_stdin_is_set(&task->submission->spec.input)) {
-		/* UPGRADE_FROM(0.6.0): see the function. Delete this branch and `drops_input`. */
-		task->drops_input = true;
-		standard_input_warn_if_unread();
 	} else if (response->code != EXIT_OK) {
 		char reason[sizeof(task->result->reason)];
 		snprintf(reason, sizeof(reason), "%.*s", BYTES_ARG(response->error));

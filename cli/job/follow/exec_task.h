@@ -21,7 +21,6 @@ struct exec_task {
 	uint32_t attempt;       /* 0 until it starts */
 	uint64_t status_cursor; /* of the last status received */
 	bool maybe_accepted;    /* a submission may have reached the director */
-	bool drops_input;       /* the cluster has refused to withhold standard input */
 	bool wait_reported;     /* for the caller: the wait reason was printed */
 	bool cancel_requested;
 	bool job_ended;

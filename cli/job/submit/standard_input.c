@@ -16,11 +16,14 @@
 #include <unistd.h>
 
 #include "cli/base/fail.h"
+#include "cli/client/arguments.h"
 #include "cli/job/files/upload.h"
 #include "core/proto/rpc.h"
+#include "sched/api/jobs.h"
 
 /* Smaller input is not worth a request for the limit. */
 #define UNCHECKED_BYTES_MAX (1u << 20)
+#define CHECK_TIMEOUT_MS    15000
 
 enum { NULL_MAJOR = 1, NULL_MINOR = 3 }; /* /dev/null on Linux */
 
@@ -171,17 +174,9 @@ static bool may_have_data(void)
 	return poll(&input, 1, 0) == 0 || input.revents != POLLHUP;
 }
 
-struct job_stdin standard_input_for_job(const struct command_line *line, struct id session)
+bool standard_input_is_pending(const struct command_line *line)
 {
-	struct job_stdin input = {0};
-
-	if (option_is_set(line, "--stdin") || other_reader(line) || !may_have_data())
-		return input;
-	if (id_is_none(session))
-		input.is_withheld = true;
-	else
-		id_format(session, input.session);
-	return input;
+	return !option_is_set(line, "--stdin") && !other_reader(line) && may_have_data();
 }
 
 void standard_input_advise(void)
@@ -191,13 +186,23 @@ void standard_input_advise(void)
 			"witan: the job did not get standard input; " ADVICE_WITHHELD_INPUT "\n");
 }
 
-void standard_input_warn_if_unread(void)
+/* It also warns about an empty pipe, whose writer may be slow. */
+int standard_input_check_level(struct client *c, client_caller *call, bool is_service,
+			       struct job_stdin *input)
 {
-	static bool warned;
+	const struct submission_query query = {.checks_input = true};
 
-	if (warned || !has_data())
-		return;
-	warned = true;
-	fprintf(stderr, "witan: warning: standard input is not sent to the job until the cluster's "
-			"upgrade is finished; add --stdin, or </dev/null to silence this\n");
+	if (!job_stdin_is_set(input))
+		return EXIT_OK;
+	const int code = call(c, RPC_SUBMISSION, id_none,
+			      ARGUMENTS(submission_query_encode, &query), CHECK_TIMEOUT_MS, NULL);
+
+	if (code != EXIT_USAGE)
+		return code;
+	*input = (struct job_stdin){0};
+	fprintf(stderr,
+		"witan: warning: standard input is not sent to the job until the cluster's "
+		"upgrade is finished; add %s</dev/null to silence this\n",
+		is_service ? "" : "--stdin, or ");
+	return EXIT_OK;
 }

@@ -12,11 +12,19 @@ int standard_input_save(const struct command_line *line, struct client *c, int *
 			struct blob_id *id);
 /* An unnamed file for a copy of it, in TMPDIR. Returns -1 with errno set on failure. */
 int standard_input_create_copy(void);
-/* What becomes of it for a job that does not store it: it is served through `session` or, with id_none,
- * withheld. Unset if an option uses it, if it is a terminal, or if it is known to be empty. Reads none. */
-struct job_stdin standard_input_for_job(const struct command_line *line, struct id session);
+/* Whether it must be served to the job or withheld from it (job_stdin.h). False if an option uses it, if it
+ * is a terminal, or if it is known to be empty. Reads none. */
+bool standard_input_is_pending(const struct command_line *line);
 /* After the failure of a job from which it was withheld: advise --stdin, if data is waiting. */
 void standard_input_advise(void);
-/* UPGRADE_FROM(0.6.0): a cluster below SCHEMA_STANDARD_INPUT gives the job empty input. This warns, once,
- * if data is waiting. Delete it, and its callers' second submission. */
-void standard_input_warn_if_unread(void);
+
+/* client_try() or client_call(). */
+typedef int client_caller(struct client *c, enum rpc_method method, struct id node,
+			  struct bytes arguments, int timeout_ms, struct bytes *body);
+
+/* UPGRADE_FROM(0.6.0): a cluster below SCHEMA_STANDARD_INPUT gives the job empty input. If `input` is set,
+ * this asks the director, and for such a cluster clears it and warns. A submission cannot find that out:
+ * 0.6.0 refuses a job with `input` like any invalid one, and ignores the `input` of a service. Returns the
+ * exit code, with the client's `error` set. Delete this. */
+int standard_input_check_level(struct client *c, client_caller *call, bool is_service,
+			       struct job_stdin *input);

@@ -95,6 +95,17 @@ static struct bytes request_with_input(const struct submission *submission)
 	return ARGUMENTS(submit_request_encode, &job);
 }
 
+static int try_once(struct submission *submission, struct client *c, struct bytes *body)
+{
+	const int code = standard_input_check_level(
+		c, client_try, submission->method == RPC_SERVICE_SUBMIT, &submission->input);
+
+	if (code != EXIT_OK)
+		return code;
+	return client_try(c, submission->method, id_none, request_with_input(submission),
+			  SUBMIT_TIMEOUT_MS, body);
+}
+
 static int call_until_answered(struct submission *submission, struct client *c, struct bytes *body)
 {
 	struct retry retry = retry_forever(RETRY_REQUEST);
@@ -102,20 +113,13 @@ static int call_until_answered(struct submission *submission, struct client *c, 
 	const int64_t start_ms = monotonic_ms();
 
 	for (bool first = true;; first = false) {
-		int code = client_try(c, submission->method, id_none,
-				      request_with_input(submission), SUBMIT_TIMEOUT_MS, body);
+		int code = try_once(submission, c, body);
 		const bool disconnected = c->fd < 0;
 
 		if (code == EXIT_OK)
 			return code;
 		if (code == EXIT_CONFIG && first && !submission->has_explicit_key) {
 			idempotency_key_drop_time(submission->key, &submission->request);
-			continue;
-		}
-		/* UPGRADE_FROM(0.6.0): see standard_input_warn_if_unread(). Delete this and `drops_input`. */
-		if (code == EXIT_USAGE && job_stdin_is_set(&submission->input)) {
-			submission->input = (struct job_stdin){0};
-			submission->drops_input = true;
 			continue;
 		}
 		if (code == EXIT_INTERRUPTED)
@@ -174,8 +178,6 @@ int submission_send(struct submission *submission, struct client *c, struct id *
 	text_sanitize(response.warning, false);
 	if (response.warning[0])
 		fprintf(stderr, "witan: warning: %s\n", response.warning);
-	if (submission->drops_input)
-		standard_input_warn_if_unread();
 	*job = response.job;
 	return EXIT_OK;
 }

@@ -19,7 +19,6 @@ struct submission {
 	bool is_resumable;          /* --resume has recorded the key */
 	bool may_be_accepted;       /* sending it has failed, but perhaps too late */
 	struct job_stdin input;     /* not in `request`, but added when that is sent */
-	bool drops_input;           /* the cluster has refused that */
 	struct line_file line_file; /* stored before the job, if it has lines */
 	struct job_file_uploads uploads;
 };

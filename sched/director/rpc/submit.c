@@ -118,13 +118,6 @@ void rpc_submit_job(struct director *d, const struct submit_request *submit,
 	}
 	const struct owner owner = owner_of_caller(d->map, &reply->caller);
 
-	/* UPGRADE_FROM(0.6.0): refuse for good, as its director does, so that the client repeats the
-	 * request without its input. Delete this. */
-	if (job_stdin_is_set(&copy.spec.input) &&
-	    !schema_upgrade_reached(d, SCHEMA_STANDARD_INPUT)) {
-		reply_refuse(d, reply, EXIT_USAGE, ERROR_JOB_NEEDS_UPGRADE);
-		return;
-	}
 	/* A key could not tell streamed inputs apart, and would return the result of another. */
 	if (job_spec_is_parallel(&copy.spec) || idempotency_key_is_chosen(submit->key))
 		copy.spec.input = job_stdin_without_session(&copy.spec.input);
@@ -192,6 +185,15 @@ void rpc_handle_submit(struct director *d, const struct rpc_request *request,
 	rpc_submit_job(d, &submit, &origin);
 }
 
+/* Below the level, refuse with a final error, so that the client submits the job without its input. */
+static void answer_input_check(struct director *d, const struct reply_target *reply)
+{
+	if (schema_upgrade_reached(d, SCHEMA_STANDARD_INPUT))
+		reply_ok(reply, d->outbox);
+	else
+		reply_refuse(d, reply, EXIT_USAGE, ERROR_JOB_NEEDS_UPGRADE);
+}
+
 void rpc_handle_submission(struct director *d, const struct rpc_request *request,
 			   const struct reply_target *reply)
 {
@@ -199,6 +201,10 @@ void rpc_handle_submission(struct director *d, const struct rpc_request *request
 
 	if (!DECODE_OR_REFUSE(d, request, reply, submission_query_decode, &query))
 		return;
+	if (query.checks_input) {
+		answer_input_check(d, reply);
+		return;
+	}
 	if (!query.key[0]) {
 		reply_refuse(d, reply, EXIT_USAGE, "the key is empty");
 		return;
