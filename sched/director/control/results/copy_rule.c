@@ -35,9 +35,18 @@ bool copy_is_evictable(const struct job_entry *entry)
 	return entry->has_checkpoint && job_state_is_assigned(entry->state);
 }
 
+/* The entry shows a staged change, but the job's record does not, and so may list another attempt's
+ * archive. The commit reviews the copy. */
+static bool awaits_commit(const struct job_entry *entry)
+{
+	return entry->has_checkpoint && !job_entry_is_committed(entry);
+}
+
 bool copy_is_due_for_release(const struct director *d, const struct job_entry *entry,
 			     const struct result_copy *copy)
 {
+	if (awaits_commit(entry))
+		return false;
 	return copy->needed && (copy_is_evictable(entry) || !copy_is_kept(d, entry, copy->attempt));
 }
 
@@ -46,7 +55,7 @@ void copy_note_in_entry(const struct director *d, struct job_entry *entry,
 {
 	struct job job;
 
-	if (entry->has_copy)
+	if (entry->has_copy || awaits_commit(entry))
 		return;
 	if (!entry->has_checkpoint) {
 		entry->has_copy = entry->ended && copy->needed;
