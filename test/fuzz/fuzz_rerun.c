@@ -1,7 +1,8 @@
-/* What `witan job rerun` reads and sends: a results directory's index, the record of an upload's
- * paths, and the request. */
+/* What `witan job rerun` reads and sends: a results directory's index, the records of an upload's
+ * paths and of a sweep's shared files, and the request. */
 #include "cli/job/files/upload_origin.h"
 #include "cli/job/sweep/results_index.h"
+#include "cli/job/sweep/shared_files.h"
 #include "core/base/must.h"
 #include "sched/api/job_rerun.h"
 #include "sched/api/jobs.h"
@@ -19,6 +20,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	struct element_names names;
 	struct results_header header;
 	struct results_entry entry;
+	struct shared_files shared;
 	struct bytes entries;
 
 	if (job_rerun_request_decode(input, &request) == OK)
@@ -28,6 +30,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		must(strlen(query.key) <= JOB_KEY_MAX);
 	if (upload_origin_decode(input, &origin))
 		must(origin.directory[0] == '/' && origin.paths.data[origin.paths.len - 1] == '\0');
+	if (shared_files_decode(input, &shared))
+		must(shared_files_of_rerun(&shared, 0) == 0);
 	if (results_index_read(input, &header, &entries))
 		while (entries.len > 0)
 			must(results_index_next(&entries, &entry) &&
