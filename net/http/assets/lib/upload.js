@@ -27,7 +27,11 @@ function entry(name, type, content, seconds) {
 
 /** @param {File[]} files */
 function archive(files) {
+  const names = new Set();
   const entries = files.flatMap((file) => {
+    // A browser reveals no directories either, so one file would replace the other.
+    if (names.has(file.name)) throw new Error(`Two files are named ${file.name}; rename one`);
+    names.add(file.name);
     if (file.size > FILE_BYTES_MAX) throw new Error(`${file.name} exceeds 8 GiB; use witan run --upload`);
     return [
       encode(file.name).length < NAME_BYTES ? '' : entry('././@LongLink', 'L', new Blob([file.name, '\0']), 0),
