@@ -31,7 +31,7 @@ async function applyToJob(action, id, progress) {
     const { temporary, status, message } = /** @type {ApiError} */ (caught);
     if (temporary || status === 401) throw caught;
     if (action === CANCEL && (status === 404 || status === 409)) progress.ended++;
-    else progress.refusals.push(message);
+    else progress.refusals.push(`job ${id}: ${message}`);
   }
 }
 
