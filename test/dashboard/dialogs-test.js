@@ -1,6 +1,7 @@
 // Dialogs and downloads do what they say. With DASHBOARD_PICTURES=1, each is saved in the lab's directory.
 import assert from 'node:assert/strict';
-import { writeFileSync } from 'node:fs';
+import { execFileSync } from 'node:child_process';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { Driver } from './driver.js';
 import { control, createToken, finish, lab, putService, rows, submit, until, witan, witanWithInput } from './lab.js';
 
@@ -15,7 +16,28 @@ const reach = (id, state) => until(`${id} to be ${state}`, async () => (await sh
 const queue = async (name) => (await post('jobs', { name, command: ['true'], constraints: ['rack=none'] })).id;
 const gate = (name) => `until [ -e ${lab.base}/${name} ]; do sleep 0.1; done`;
 const openGate = (name) => writeFileSync(`${lab.base}/${name}`, '');
+const names = (archive) => execFileSync('tar', ['-t'], { input: archive, encoding: 'utf8' }).trim().split('\n');
 const picture = (name) => process.env.DASHBOARD_PICTURES && page.screenshot({ path: `${lab.base}/${name}.png` });
+
+let downloadCount = 0;
+page.on('download', () => downloadCount++);
+
+/** The names in the archive that `action` downloads, from a URL that contains `query`. */
+async function downloadedNames(action, query = '') {
+  const started = page.waitForEvent('download', (download) => download.url().includes(query));
+  const [download] = await Promise.all([started, action()]);
+  return names(Buffer.concat(await (await download.createReadStream()).toArray()));
+}
+
+/** *Download files* must name the loss and save nothing, until the user asks for the rest. */
+async function downloadDespite(loss) {
+  const before = downloadCount;
+  await ui.click('Download files');
+  await ui.see(loss, 'dialog');
+  assert.equal(downloadCount, before);
+  await picture('incomplete');
+  return downloadedNames(() => ui.confirm('Download the rest'));
+}
 
 await page.goto(`${lab.url}/#token=${await createToken('boss', 'admin')}`);
 await ui.see('boss', '.account');
@@ -104,12 +126,78 @@ await test('a job that has not left a result file has failed, and its other file
   await ui.see(/left no file for absent\.txt/);
   assert.deepEqual(await page.locator('.page-header .badge').allTextContents(), ['Failed']);
   await picture('missing');
-  const [download] = await Promise.all([page.waitForEvent('download'), ui.click('Download files')]);
-  assert.equal(await download.failure(), null);
+  assert.deepEqual(await downloadDespite('absent.txt'), ['here', 'witan-warnings.json']);
   const whole = await submit('whole', 'touch here', '--download', 'here', '--download-optional', 'absent.txt');
   await ui.visit(`/jobs/${await reach(whole, 'done')}`);
   await ui.see('No output.');
   assert.deepEqual(await page.locator('.page-header .badge').allTextContents(), ['Succeeded']);
+});
+
+await test('a failed job’s whole results are downloaded without a question', async () => {
+  await ui.visit(`/jobs/${await reach(await submit('grumpy', 'touch here; false', '--download', 'here'), 'failed')}`);
+  assert.deepEqual(await downloadedNames(() => ui.click('Download files')), ['here']);
+});
+
+await test('an array’s download says where files of one name are, and which results are gone', async () => {
+  const array = await submit('alike', 'echo $WITAN_INDEX >r', '--array', '1-3', '--download', 'r');
+  await ui.visit(`/jobs/${await reach(array, 'done')}`);
+  assert.deepEqual(await downloadedNames(() => ui.click('Download files')), ['r', 'r.element-2', 'r.element-3']);
+  await ui.see('kept as r.element-2', '.toasts');
+  await witan('job', 'delete-results', `${array}.2`);
+  assert.deepEqual(await downloadDespite('1 of the array'), ['r', 'r.element-3', 'witan-warnings.json']);
+  await ui.visit(`/jobs/${array}.2`);
+  await ui.see(/^deleted$/, '.facts');
+}, /409/);
+
+await test('a download that breaks off says why', async () => {
+  const archiveOf = async (job) => `${lab.base}/w1/spool/${(await show(job)).id}.0.1/out.files`;
+  const script = 'head -c 3000000 /dev/urandom >r$WITAN_INDEX';
+  const array = await reach(await submit('pair', script, '--array', '1-2', '--download', 'r*'), 'done');
+  rmSync(await archiveOf(`${array}.2`));
+  await ui.visit(`/jobs/${array}`);
+  await ui.click('Download files');
+  await ui.see('its files have been removed', 'dialog');
+  const rest = await downloadedNames(() => ui.confirm('Download the rest'), 'warnings=true');
+  assert.deepEqual(rest, ['r1', 'witan-warnings.json']);
+
+  const single = await reach(await submit('single', script, '--download', 'r*'), 'done');
+  const archive = await archiveOf(single);
+  writeFileSync(archive, readFileSync(archive).fill(0, 2_500_000, 2_500_100));
+  await ui.visit(`/jobs/${single}`);
+  await ui.click('Download files');
+  await ui.see('damaged', '.toasts');
+}, /409|net::ERR_/);
+
+await test('a checkpoint that cannot be stored is discarded only after a question', async () => {
+  const script = '[ $WITAN_ATTEMPT = 1 ] || exit 0; head -c 200000 /dev/urandom >state; echo saved; exec sleep 600';
+  await witan('limit', 'set', 'root', '--stored-files', '10K');
+  const single = await submit('saver', script, '--checkpoint', 'state');
+  const array = await submit('savers', script, '--checkpoint', 'state', '--array', '1-1');
+  for (const [id, running] of [[single, single], [array, `${array}.1`]]) {
+    await until('the state', async () => await witan('logs', running) === 'saved');
+    await witan('job', 'abort', running);
+    await until('the end', async () => (await show(id)).actions.includes('retry'));
+    await ui.visit('/jobs?state=failed&q=saver');
+    await ui.click('Retry all matching');
+    await ui.confirm('Retry 1 job');
+    await ui.see(`1 job refused: job ${id}`, '.toasts');
+    await ui.visit(`/jobs/${id}`);
+    await ui.click('Retry');
+    await ui.see('without the latest checkpoint?', 'dialog');
+    await picture('checkpoint');
+    assert.equal((await show(running)).state, 'aborted');
+    await ui.confirm('Discard and retry');
+    await reach(id, 'done');
+  }
+}, /409/);
+
+await test('the form refuses two files of one name', async () => {
+  await ui.visit('/run');
+  await ui.field('Command').fill('cat data');
+  await ui.field('Upload').setInputFiles(['1', '2'].map((text) =>
+    ({ name: 'data', mimeType: 'text/plain', buffer: Buffer.from(text) })));
+  await ui.click('Run job');
+  await ui.see('Two files are named data');
 });
 
 await test('removing a group names the jobs that wait for it', async () => {

@@ -62,9 +62,10 @@ static void results_call_fini(void *state)
 static void append_warning(struct results_call *r, const struct result_loss *loss)
 {
 	json_array_append_new(r->warnings,
-			      json_pack("{s:s,s:o,s:o}", "kind", loss_kind_name(loss->kind), "path",
-					value_from_string(loss->path), "message",
-					value_from_string(loss->message)));
+			      json_pack("{s:s,s:o,s:o,s:b}", "kind", loss_kind_name(loss->kind),
+					"path", value_from_string(loss->path), "message",
+					value_from_string(loss->message), "incomplete",
+					loss_kind_is_failure(loss->kind)));
 }
 
 static void add_warning(void *context, const struct result_loss *loss)
@@ -492,7 +493,8 @@ static API_SCHEMA(
 	FIELD("warnings", BOOL,
 	      "If the results lack something, do not fail, but end the archive with " REPORT_NAME
 	      ", whose owner is `" REPORT_OWNER
-	      "`: a list of {kind, path, message}. One of kind `missing` has never_saved if there "
+	      "`: a list of {kind, path, message, incomplete}. `incomplete` is true for a loss "
+	      "that would have failed the request. One of kind `missing` has never_saved if there "
 	      "is nothing of it to confirm"),
 	FIELD("dry_run", BOOL,
 	      "Read and check the results, but leave them out. Tells why a transfer broke off"),

@@ -1,5 +1,5 @@
 // The actions that the director allows for a job.
-import { apiUrl, download, get, send, submitJob } from '../lib/api.js';
+import { apiUrl, get, sendTo, submitJob } from '../lib/api.js';
 import { capitalize } from '../lib/format.js';
 import { FAILED, isActiveWithFailures, jobTitle } from '../lib/job.js';
 import { href } from '../lib/router.js';
@@ -7,18 +7,21 @@ import { mayManage } from '../lib/session.js';
 import { retryElementsButton } from './bulk-actions.js';
 import { button } from './button.js';
 import { confirmAction } from './dialog.js';
-import { downloadButton } from './download-button.js';
+import { notice } from './status.js';
 import { toast } from './toast.js';
+/** @import { ApiError } from '../lib/api.js' */
 /** @import { JobDetail, Step } from '../lib/cluster.js' */
 /** @import { View } from '../lib/dom.js' */
+/** @import { Query } from '../lib/router.js' */
 
 /**
- * An action that is allowed has a button, unless it is `pointless`.
- * @type {{name: string, pointless?: (job: JobDetail) => boolean, warning?: string, result?: string}[]}
+ * An action that is allowed has a button, unless it is `pointless`. One that `continues` the job needs its checkpoint.
+ * @type {{name: string, continues?: boolean, pointless?: (job: JobDetail) => boolean, warning?: string,
+ *   result?: string}[]}
  */
 const ACTIONS = [
-  { name: 'retry' },
-  { name: 'resume' },
+  { name: 'retry', continues: true },
+  { name: 'resume', continues: true },
   {
     name: 'stop',
     pointless: (job) => job.state === 'executing' && job.step_count === 1 && !job.array,
@@ -48,48 +51,53 @@ export async function startJob(segments, body) {
   if (warnings.length > 0) toast('info', warnings.join('; '));
 }
 
-/** @type {(job: JobDetail, action: string, body?: object) => Promise<void>} */
-async function perform(job, action, body) {
-  const { warning } = await send('POST', ['jobs', job.id, action], body);
+/** @type {(job: JobDetail, action: string, request?: {query?: Query, body?: object}) => Promise<void>} */
+async function perform(job, action, { query, body } = {}) {
+  const { warning } = await sendTo('POST', apiUrl(['jobs', job.id, action], query), body);
   if (warning) toast('warn', `${action} requested, but ${warning}`);
   else toast('ok', ACTIONS.find(({ name }) => name === action)?.result ?? `${action} requested`);
+}
+
+/**
+ * Retry or resume a job. If that is refused and a checkpoint may be the cause, ask whether to give it up.
+ * @type {(job: JobDetail, action: string) => Promise<void>}
+ */
+async function continueJob(job, action) {
+  try {
+    await perform(job, action);
+  } catch (caught) {
+    const { status, message } = /** @type {ApiError} */ (caught);
+    // Only an array's elements have a reason.
+    const mayLackCheckpoint = job.array ? job.checkpoint : job.checkpoint_reason;
+    if (status !== 409 || !mayLackCheckpoint) throw caught;
+    const verb = capitalize(action);
+    confirmAction({
+      title: `${verb} ${jobTitle(job)} without the latest checkpoint?`,
+      text: [
+        job.checkpoint_reason && `${capitalize(job.checkpoint_reason)}. `,
+        job.array ? 'An element whose checkpoint cannot be stored' : 'The job',
+        ' continues from its previous checkpoint, or starts over. The work since then is lost.',
+      ],
+      fields: notice('warn', `The director has refused to ${action} it: ${message}`),
+      label: `Discard and ${action}`,
+      danger: true,
+      submit: () => perform(job, action, { query: { discard_checkpoint: 'true' } }),
+    });
+  }
 }
 
 /** @param {JobDetail} job */
 export function jobActions(job) {
   if (!mayManage(job)) return null;
-  const buttons = ACTIONS.map(({ name, pointless, warning }) => {
+  const buttons = ACTIONS.map(({ name, continues, pointless, warning }) => {
     const verb = capitalize(name);
-    const submit = () => perform(job, name);
+    const submit = () => (continues ? continueJob(job, name) : perform(job, name));
     const ask = () => confirmAction(
       { title: `${verb} ${jobTitle(job)}?`, text: warning, label: `${verb} job`, danger: true, submit });
     return job.actions.includes(name) && !pointless?.(job) &&
       button(verb, warning ? ask : submit, { kind: warning && 'danger' });
   });
   return [isActiveWithFailures(job) && retryElementsButton(job), buttons];
-}
-
-/**
- * A page cannot tell whether the browser has stored a download, so only a deletion frees the results.
- * @type {(job: JobDetail) => View}
- */
-export function fileActions(job) {
-  const path = ['jobs', job.id, 'files'];
-  // A job that has failed may lack files, and its page says so. Any other download is whole, or fails.
-  const query = { warnings: String(!job.succeeded), confirm: 'false' };
-  return [
-    downloadButton('Download files', job.id, () => download(path, query)),
-    button('Delete files', () => confirmAction({
-      title: `Delete the result files of ${jobTitle(job)}?`,
-      text: 'This frees their part of the quota. They cannot be downloaded again.',
-      label: 'Delete results',
-      danger: true,
-      submit: async () => {
-        await send('DELETE', path);
-        toast('ok', 'The result files are deleted');
-      },
-    }), { kind: 'danger' }),
-  ];
 }
 
 /** @type {(job: JobDetail, step: Step, steps: Step[]) => {text: string, retries?: boolean}} */
@@ -108,7 +116,7 @@ export function skipButton(job, step, steps) {
   const label = `Skip step ${name}`;
   const { text, retries } = skipEffect(job, step, steps);
   async function submit() {
-    await perform(job, 'skip', { step: name });
+    await perform(job, 'skip', { body: { step: name } });
     // A failed job stays so after a skip, unless that was its last step.
     if (retries && FAILED.includes((await get(apiUrl(['jobs', job.id]))).state)) await perform(job, 'retry');
   }

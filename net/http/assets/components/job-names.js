@@ -8,7 +8,7 @@ const NAMED_MAX = 5;
 
 /** @type {(selection: Selection) => View} */
 export function jobNames({ jobs }) {
-  return jobs.length > 0 && h('ul', { class: 'job-names', 'aria-label': 'Affected jobs' },
+  return jobs.length > 0 && h('ul', { class: 'dialog-list', 'aria-label': 'Affected jobs' },
     jobs.slice(0, NAMED_MAX).map(({ id, title, owner }) =>
       h('li', {}, title, ' ', h('span', { class: 'muted' }, h('code', {}, shortId(id)), ` · ${owner}`))),
     jobs.length > NAMED_MAX && h('li', { class: 'muted' }, `and ${number(jobs.length - NAMED_MAX)} more`));

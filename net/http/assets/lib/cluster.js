@@ -45,6 +45,7 @@ import { live } from './live.js';
  *   submitted_at: string, array: JobArray?, array_id: string?, array_index: number?,
  *   kind: string?, line: string?, number: number?, account: string?, group: string?}} Job
  * @typedef {Job & {signal: number?, cpu_time_ms: number?, peak_memory_bytes: number?, download: string?,
+ *   results: string?, results_expire_at: string?, checkpoint: string?,
  *   checkpoint_attempt: number?, checkpoint_bytes: number?, checkpoint_reason: string?,
  *   replication: string?, replication_reason: string?, expected_start_at: string?, start_is_estimate: boolean?,
  *   service: string?, attributes: Record<string, string>, actions: string[], columns: string[]?,

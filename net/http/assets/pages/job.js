@@ -1,10 +1,11 @@
 // One job: why it waits, its steps or array elements, its output and its details.
 import { byName } from '../components/filters.js';
-import { fileActions, jobActions, skipButton } from '../components/job-actions.js';
+import { jobActions, skipButton } from '../components/job-actions.js';
 import { jobAttempts } from '../components/job-attempts.js';
 import { jobOutput } from '../components/job-output.js';
 import { jobTable, workerLink } from '../components/job-table.js';
 import { card, cardBody, emptyState, facts, loaded, pageHeader, split, tabs } from '../components/layout.js';
+import { fileActions } from '../components/result-files.js';
 import { snippet } from '../components/snippet.js';
 import { badge, meter, notice, relativeTime, slotUsage } from '../components/status.js';
 import { PAGE_SIZE, cursorPager, paged, table } from '../components/table.js';
@@ -110,6 +111,8 @@ function details(job) {
     ...Object.fromEntries(attributes),
     'Last checkpoint': job.checkpoint_bytes ? `${size(job.checkpoint_bytes)}, attempt ${job.checkpoint_attempt}` : null,
     'Checkpoint problem': job.checkpoint_reason,
+    Results: job.results,
+    'Results expire': relativeTime(job.results_expire_at),
     Replication: job.replication,
     'Replication problem': job.replication_reason,
     Service: job.service && h('a', { href: href('services', job.service) }, job.service),
