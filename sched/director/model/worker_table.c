@@ -1,5 +1,6 @@
 /* Worker entries: lookup, the lease queue, schedulability and lease timing. */
 #include "sched/director/model/worker_table.h"
+#include "sched/director/model/slot_limit.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -75,6 +76,7 @@ static void free_entry(struct worker_entry *worker)
 	free(worker->self_test_detail);
 	free(worker->keeper_problem);
 	free(worker->shortage);
+	free(worker->slot_limit);
 	free(worker);
 }
 
@@ -453,8 +455,7 @@ void worker_entry_attach(struct worker_entry *worker, const struct attach_reques
 		worker->addr = peer->addr;
 	worker->boot = attach->boot;
 	worker->attach_serial = attach->serial;
-	worker->offered_slots = attach->slots;
-	worker_entry_set_slot_limit(worker, worker->slot_limit);
+	worker->slots = attach->slots;
 	worker->attached_with_attempts = attach->held_count > 0;
 	worker->capabilities = attach->capabilities;
 	worker->unhealthy = attach->self_test.result == SELF_TEST_FAILED;
@@ -476,13 +477,6 @@ void worker_entry_attach(struct worker_entry *worker, const struct attach_reques
 	worker_entry_end_backoff(worker);
 	worker->restarting = false;
 	worker->needs_announcement = false;
-}
-
-void worker_entry_set_slot_limit(struct worker_entry *worker, struct slot_limit limit)
-{
-	worker->slot_limit = limit;
-	worker->slots =
-		limit.slots > 0 ? MIN(limit.slots, worker->offered_slots) : worker->offered_slots;
 }
 
 void worker_table_set_capacity(struct worker_table *table, struct worker_entry *worker,
@@ -603,10 +597,11 @@ static void describe_status(const struct worker_table *table, const struct worke
 		snprintf(out, WORKER_ENTRY_REASON_MAX, SCHEDULERS_ONLY_REASON);
 	else if (worker->shortage)
 		snprintf(out, WORKER_ENTRY_REASON_MAX, "%s", worker->shortage);
-	else if (status == WORKER_STATUS_CONNECTED && worker->slots < worker->offered_slots)
+	else if (status == WORKER_STATUS_CONNECTED && worker->slot_limit)
 		snprintf(out, WORKER_ENTRY_REASON_MAX,
-			 "uses only %u of its %u slots after a shortage of memory or disk",
-			 worker->slots, worker->offered_slots);
+			 "after a shortage of memory or disk, the stopped jobs' owners get only %u "
+			 "of its %u slots",
+			 worker->slot_limit->slots, worker->slots);
 	else if (status != WORKER_STATUS_DISCONNECTED && worker->self_test_detail)
 		snprintf(out, WORKER_ENTRY_REASON_MAX, "%s", worker->self_test_detail);
 	if (worker->is_gpu_only)

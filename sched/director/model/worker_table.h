@@ -101,17 +101,6 @@ struct last_grant {
 	uint32_t lease_ms;
 };
 
-/* See sched/director/control/workers/slot_limits.h. */
-struct slot_limit {
-	uint32_t slots; /* 0 if there is no limit */
-	uint32_t step;  /* of the next rise */
-	uint32_t doublings;
-	uint64_t lowered_us, wait_us, rise_us;
-	char owner[OWNER_KEY_MAX + 1]; /* of the stopped job */
-	struct id job; /* the stopped job or its array; id_none once that has ended */
-	bool is_for_array;
-};
-
 struct worker_entry {
 	struct id id;
 
@@ -166,9 +155,8 @@ struct worker_entry {
 	bool machine_rebooted;   /* and not all its jobs are reconciled with that yet */
 	uint64_t confirmed_boot; /* an unconfirmed boot that proved to be alive */
 	enum stale_job_decision stale_decision;
-	uint32_t offered_slots;
-	struct slot_limit slot_limit; /* change it with worker_entry_set_slot_limit() */
-	uint32_t slots;               /* those that it offers, within that limit */
+	uint32_t slots;
+	struct slot_limit *slot_limit; /* NULL unless jobs have crowded it */
 	/* The cluster-wide settings that differ, as text, or NULL. */
 	char *config_mismatch;
 	bool attached_with_attempts;
@@ -334,7 +322,6 @@ void worker_table_set_config_mismatch(struct worker_table *table, struct worker_
 				      const char *reason);
 void worker_entry_attach(struct worker_entry *worker, const struct attach_request *attach,
 			 const struct peer *peer, uint64_t now_us);
-void worker_entry_set_slot_limit(struct worker_entry *worker, struct slot_limit limit);
 void worker_table_set_capacity(struct worker_table *table, struct worker_entry *worker,
 			       const struct resources *capacity);
 /* True if a job that fits only this worker should wait for it, even if it is away. */

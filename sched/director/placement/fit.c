@@ -5,6 +5,8 @@
 #include <stdio.h>
 #include <sys/param.h>
 
+#include "sched/director/model/slot_limit.h"
+
 bool fit_is_possible(const struct worker_entry *worker, const struct job_size *size)
 {
 	if (!job_size_any(size))
@@ -58,6 +60,23 @@ static enum fit check_hold(const struct worker_entry *worker, const struct job_f
 	return preemptible && hold->level > JOB_PRIORITY_MAX ? FIT_CLAIMED : FIT_HELD;
 }
 
+static bool exceeds_slot_limit(const struct worker_entry *worker, const struct job_size *size,
+			       const struct job_flow *flow)
+{
+	const struct slot_limit *limit = worker->slot_limit;
+	uint32_t count = slot_limit_needed(limit, flow->submitter->owner->key, size,
+					   MAX(size->tasks_per_node, 1));
+
+	if (count == 0)
+		return false;
+	for (const struct job_entry *job = worker_jobs_first(worker); job;
+	     job = worker_jobs_next(job))
+		count += !job->has_vacated &&
+			 slot_limit_counts(limit, job->flow->submitter->owner->key,
+					   &job->flow->job_class->size, job->assigned_us);
+	return count > limit->slots;
+}
+
 enum fit fit_check(const struct worker_entry *worker, const struct job_need *need,
 		   const struct job_flow *flow)
 {
@@ -65,6 +84,8 @@ enum fit fit_check(const struct worker_entry *worker, const struct job_need *nee
 
 	if (fit != FIT_OK)
 		return fit;
+	if (worker->slot_limit && flow && exceeds_slot_limit(worker, &need->size, flow))
+		return FIT_CROWDED;
 	if (need->alone && fit_exceeds_limit(worker, flow, true))
 		return FIT_LIMIT;
 	if (worker->gang_wait_us)
@@ -149,6 +170,10 @@ struct fit_text fit_reason(const struct worker_entry *worker, const struct job_s
 	} else if (fit == FIT_NOT_IDLE) {
 		snprintf(out.s, sizeof(out.s), "%.80s; waits to run there alone",
 			 fit_too_small_reason(worker, size).s);
+	} else if (fit == FIT_CROWDED) {
+		snprintf(out.s, sizeof(out.s),
+			 "after a shortage of memory or disk, its owner gets only %u of %u slots",
+			 worker->slot_limit->slots, worker->slots);
 	} else if (fit == FIT_GANG) {
 		snprintf(out.s, sizeof(out.s), "a multi-node job is ending there");
 	} else if (fit == FIT_CLAIMED) {

@@ -8,6 +8,7 @@ enum fit {
 	FIT_NO_ROOM,
 	FIT_EXCLUSIVE, /* the worker runs a job alone */
 	FIT_NOT_IDLE,  /* this job has to run alone */
+	FIT_CROWDED,   /* see sched/director/model/slot_limit.h */
 	/* The following say more than a lack of room, so explanations prefer them. */
 	FIT_HELD,    /* the last plan kept the room for another job */
 	FIT_GANG,    /* a multi-node job is ending there; see gangs_task_ended() */

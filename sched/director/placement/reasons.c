@@ -190,7 +190,7 @@ struct worker_counts {
 	const struct worker_entry *explained; /* one that is out of service for a known reason */
 	const struct window *window;          /* one that keeps the job from a capable worker */
 	uint32_t free, full;
-	uint32_t used, slots, withheld_slots;
+	uint32_t used, slots;
 	const char *reasons[8];
 	uint32_t reason_workers[8];
 	uint32_t reason_count;
@@ -219,7 +219,6 @@ static void count_capable_worker(const struct worker_table *table,
 	counts->capable++;
 	counts->used += worker->used_slots - worker->preassigned;
 	counts->slots += worker->slots;
-	counts->withheld_slots += worker->offered_slots - worker->slots;
 	counts->free += reason == NULL;
 	counts->full += !window && worker_entry_is_full(table, worker);
 	while (reason && i < counts->reason_count && strcmp(counts->reasons[i], reason) != 0)
@@ -351,9 +350,6 @@ static void append_availability(const struct placement_requirements *req,
 	} else if (counts->full == counts->capable) {
 		append(text, "every%s worker is full: %u of %u slots used", qualifier, counts->used,
 		       counts->slots);
-		if (counts->withheld_slots > 0)
-			append(text, ", and %u more left empty after a shortage of memory or disk",
-			       counts->withheld_slots);
 	} else {
 		for (uint32_t i = 0; i < counts->reason_count; i++)
 			append(text, "%s%u %s", i ? ", " : "", counts->reason_workers[i],

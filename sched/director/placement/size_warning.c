@@ -18,7 +18,7 @@ static bool is_eligible(const struct worker_entry *worker, const struct placemen
 /* A worker that is draining offers no slots, and one that has not attached yet has no capacity. */
 static bool has_too_few_slots(const struct worker_entry *worker, const struct job_size *size)
 {
-	return worker->offered_slots > 0 && worker->offered_slots < size->tasks_per_node;
+	return worker->slots > 0 && worker->slots < size->tasks_per_node;
 }
 
 static bool has_too_little_capacity(const struct worker_entry *worker, const struct job_size *size)
@@ -46,7 +46,7 @@ static void append_shortage(const struct worker_entry *worker,
 		text_append(out, PLACEMENT_REASON_MAX, "%s)", fit_too_small_reason(worker, size).s);
 	else
 		text_append(out, PLACEMENT_REASON_MAX, "needs %u slots, has %u)",
-			    size->tasks_per_node, worker->offered_slots);
+			    size->tasks_per_node, worker->slots);
 }
 
 /* Counts no further than the job needs. `unsuitable` is set to one of the others, if there are any. */

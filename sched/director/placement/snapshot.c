@@ -7,6 +7,7 @@
 
 #include "core/base/grow.h"
 #include "core/base/must.h"
+#include "sched/director/model/slot_limit.h"
 #include "sched/director/placement/admin_exec.h"
 #include "sched/director/placement/choice.h"
 #include "sched/director/placement/window_fit.h"
@@ -160,6 +161,21 @@ static void read_owners(struct snapshot *s, const struct job_index *index)
 	}
 }
 
+static void read_slot_limits(struct snapshot *s, const struct owner_table *owners)
+{
+	for (uint32_t i = 0; i < s->worker_count; i++) {
+		const struct slot_limit *limit = s->workers[i].entry->slot_limit;
+
+		for (uint32_t k = 0; limit && k < limit->owner_count; k++) {
+			const struct owner_entry *owner =
+				owner_table_find(owners, limit->owners[k].key);
+
+			if (owner)
+				s->owners[owner->table_index].has_slot_limit = true;
+		}
+	}
+}
+
 static int64_t duration_of(const struct snapshot *s, const struct job_flow *flow)
 {
 	const uint64_t limit_us = flow->job_class->size.duration_us;
@@ -206,6 +222,7 @@ static void read_flow(struct snapshot *s, struct job_flow *flow, uint32_t submit
 				  .duration_ms = duration_of(s, flow),
 				  .is_estimated = size->duration_us == 0,
 				  .is_pinned = !id_is_none(flow->job_class->pinned_worker)};
+	out->has_slot_limit = s->owners[s->submitters[submitter].owner].has_slot_limit;
 	if (s->windows)
 		out->clearance_ms = window_clearance_ms(s->request.index->workers, flow);
 	find_limits(s, flow, out->limits);
@@ -369,6 +386,7 @@ void snapshot_take(struct snapshot *s, const struct plan_request *request)
 	read_workers(s, index->workers);
 	read_groups(s, index->workers);
 	read_owners(s, index);
+	read_slot_limits(s, &index->fair_queue.owners);
 	window_note_running_jobs(request);
 	read_submitters(s);
 	read_flows(s, &request->index->fair_queue);

@@ -10,7 +10,7 @@
 
 #define NO_INDEX UINT32_MAX
 
-/* The amounts of a worker or a limit. Named resources follow. */
+/* The amounts of a worker or a limit. Named resources follow, and then a worker's slot limit, if any. */
 enum { DIM_SLOTS, DIM_CPU, DIM_MEMORY, DIM_NAMED, DIMS_MAX = DIM_NAMED + 2 * LIMIT_RESOURCES_MAX };
 
 struct plan_worker {
@@ -36,6 +36,7 @@ struct plan_owner {
 	struct share_account account;
 	double use_s; /* that ranks it */
 	uint32_t limit;
+	bool has_slot_limit; /* on some worker */
 	int64_t estimate_ms; /* long_running_after_ms until anybody's job has ended */
 };
 
@@ -74,6 +75,7 @@ struct plan_flow {
 	bool alone;
 	bool is_estimated;
 	bool is_array, is_pinned;
+	bool has_slot_limit; /* as its owner */
 };
 
 struct plan_submitter {

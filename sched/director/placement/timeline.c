@@ -1,11 +1,13 @@
 /* Converts jobs into amounts, and searches the pools for a time at which all of them have room. */
 #include "sched/director/placement/timeline.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 
 #include "core/base/grow.h"
+#include "sched/director/model/slot_limit.h"
 #include "sched/director/placement/fit.h"
 #include "sched/director/placement/window_fit.h"
 #include "sched/director/placement/worker_set.h"
@@ -118,13 +120,25 @@ static bool is_clear_of_windows(struct timeline *t, const struct plan_flow *flow
 
 /* --- Amounts --- */
 
+static_assert(DIM_NAMED + WORKER_RESOURCES_MAX < DIMS_MAX, "a slot limit needs a dimension");
+
+static uint32_t slot_limit_amount(const struct snapshot *s, const struct plan_task *task)
+{
+	const struct slot_limit *limit = s->workers[task->worker].entry->slot_limit;
+	const char *owner_key = s->owners[task->owner].entry->key;
+
+	if (task->entry)
+		return slot_limit_counts(limit, owner_key, task->size, task->entry->assigned_us);
+	return slot_limit_needed(limit, owner_key, task->size, task->slots);
+}
+
 bool timeline_worker_amounts(const struct timeline *t, const struct plan_task *task,
 			     int64_t out[DIMS_MAX])
 {
 	const struct plan_worker *worker = &t->snapshot->workers[task->worker];
 	const struct resource_set *offered = &worker->entry->capacity.named;
 	const struct resource_set *named = task->size->named;
-	const uint32_t dims = t->workers[task->worker].profile.dims;
+	const uint32_t dims = DIM_NAMED + offered->count;
 	uint32_t found = 0;
 
 	out[DIM_SLOTS] = task->alone ? MAX(worker->slots, task->slots) : task->slots;
@@ -137,6 +151,8 @@ bool timeline_worker_amounts(const struct timeline *t, const struct plan_task *t
 		out[k] = item ? item->count : 0;
 		found += item != NULL;
 	}
+	if (worker->entry->slot_limit)
+		out[dims] = slot_limit_amount(t->snapshot, task);
 	return !named || found == named->count;
 }
 
@@ -175,8 +191,11 @@ static void job_amounts(const struct timeline *t, const struct plan_flow *flow,
 static bool node_amounts(const struct timeline *t, const struct plan_flow *flow, uint32_t worker,
 			 int64_t out[DIMS_MAX])
 {
-	const struct plan_task task = {
-		.size = flow->size, .worker = worker, .slots = flow->slots, .alone = flow->alone};
+	const struct plan_task task = {.size = flow->size,
+				       .worker = worker,
+				       .slots = flow->slots,
+				       .owner = t->snapshot->submitters[flow->submitter].owner,
+				       .alone = flow->alone};
 
 	return timeline_worker_amounts(t, &task, out);
 }
@@ -194,11 +213,11 @@ static bool whole_amounts(const struct timeline *t, const struct plan_flow *flow
 
 struct room timeline_room_now(const struct timeline *t, uint32_t worker)
 {
-	const struct profile *profile = &t->workers[worker].profile;
-	const int64_t *left = profile_free_now(profile);
+	const uint32_t named_count = t->snapshot->workers[worker].entry->capacity.named.count;
+	const int64_t *left = profile_free_now(&t->workers[worker].profile);
 	struct room room = {left[DIM_SLOTS], left[DIM_CPU], left[DIM_MEMORY], {0}};
 
-	memcpy(room.units, left + DIM_NAMED, (profile->dims - DIM_NAMED) * sizeof(*left));
+	memcpy(room.units, left + DIM_NAMED, named_count * sizeof(*left));
 	return room;
 }
 
@@ -745,11 +764,15 @@ void timeline_init(struct timeline *t, const struct snapshot *s)
 		t->successions = must_calloc(s->limit_count, sizeof(*t->successions));
 	for (uint32_t i = 0; i < s->worker_count; i++) {
 		const struct resources *offered = &s->workers[i].entry->capacity;
+		const struct slot_limit *limit = s->workers[i].entry->slot_limit;
 		const struct room all = room_of(offered);
+		uint32_t dims = DIM_NAMED + offered->named.count;
 		int64_t capacity[DIMS_MAX] = {s->workers[i].slots, all.cpu_percent, all.memory};
 
 		memcpy(capacity + DIM_NAMED, all.units, sizeof(all.units));
-		pool_init(t, &t->workers[i], DIM_NAMED + offered->named.count, capacity);
+		if (limit)
+			capacity[dims++] = limit->slots;
+		pool_init(t, &t->workers[i], dims, capacity);
 	}
 	for (uint32_t i = 0; i < s->limit_count; i++)
 		pool_init(t, &t->limits[i], s->limits[i].dims, s->limits[i].capacity);

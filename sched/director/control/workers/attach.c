@@ -330,7 +330,7 @@ void attach_handle_request(struct director *d, const struct event *event)
 	worker->was_refused_as_old = false;
 	registered = worker->registered;
 	unchanged = worker_entry_is_accepted(worker) && worker->boot == attach.boot &&
-		    worker->offered_slots == attach.slots;
+		    worker->slots == attach.slots;
 	rebooted = registered && memcmp(worker->machine_boot, attach.machine_boot, 16) != 0;
 	resized = !resources_equal(&worker->capacity, &attach.capacity);
 	job_index_resize_worker(&d->jobs, worker, &attach.capacity);

@@ -62,7 +62,8 @@ static void stopped_job_waits_for_a_neighbour_and_keeps_its_retries(void **state
 	stop_for_shortage(w, job);
 	advance(w, 5 * SECOND);
 	assert_int_equal(job->state, JOB_QUEUED);
-	assert_true(says(why(w, job), "7 more left empty after a shortage"));
+	assert_true(says(why(w, job),
+			 "after a shortage of memory or disk, its owner gets only 1 of 8"));
 	const struct job record = record_of(w, job->id);
 
 	assert_int_equal(record.failed_tries + record.losses.count, 0);
@@ -82,7 +83,7 @@ static void slots_return_in_time(void **state)
 	(void)SUBMIT(ALICE, .array = {.first = 1, .last = 16, .step = 1});
 	advance(w, 5 * SECOND);
 	for (size_t i = 0; i < sizeof(expected) / sizeof(*expected); i++) {
-		assert_int_equal(first_worker(w)->slots, expected[i]);
+		assert_int_equal(first_worker(w)->used_slots, expected[i]);
 		advance(w, 10 * SECOND);
 	}
 }
@@ -96,11 +97,97 @@ static void slots_return_once_the_owner_has_no_job_waiting(void **state)
 	advance(w, 600 * (uint64_t)SECOND);
 	stop_for_shortage(w, job);
 	advance(w, 60 * SECOND);
-	assert_int_equal(first_worker(w)->slots, 1);
+	assert_non_null(first_worker(w)->slot_limit);
 	report_exit(w, neighbour, 0);
 	advance(w, 2 * SECOND);
-	assert_int_equal(SUBMIT(BOB, .name = "other")->state, JOB_EXECUTING);
-	assert_int_equal(first_worker(w)->slots, SLOTS);
+	assert_int_equal(SUBMIT(ALICE, .name = "later")->state, JOB_EXECUTING);
+	assert_null(first_worker(w)->slot_limit);
+}
+
+/* The job has run for so long that the limit's first rise is twenty minutes away. */
+static const struct job_entry *crowd_worker(struct world *w, bool is_neighbour_preemptible)
+{
+	(void)SUBMIT(ALICE, .name = "neighbour", .preemptible = is_neighbour_preemptible);
+	const struct job_entry *job = SUBMIT(ALICE, .name = "stopped");
+
+	advance(w, 600 * (uint64_t)SECOND);
+	stop_for_shortage(w, job);
+	advance(w, 15 * SECOND);
+	return job;
+}
+
+static void other_owners_get_the_remaining_slots(void **state)
+{
+	struct world *w = world_with_workers(state, 1, SLOTS);
+	const struct job_entry *job = crowd_worker(w, false);
+
+	(void)SUBMIT(ALICE, .array = {.first = 1, .last = 16, .step = 1});
+	const struct job_entry *other = SUBMIT(BOB, .name = "other");
+
+	assert_int_equal(other->state, JOB_EXECUTING);
+	(void)SUBMIT(BOB, .array = {.first = 1, .last = 16, .step = 1});
+	assert_int_equal(other->flow->submitter->owner->running.slots, SLOTS - 1);
+	assert_int_equal(job->state, JOB_QUEUED);
+}
+
+static void exec_of_the_same_owner_starts(void **state)
+{
+	struct world *w = world_with_workers(state, 1, SLOTS);
+	const struct job_entry *job = crowd_worker(w, false);
+
+	assert_int_equal(SUBMIT(ALICE, .is_exec = true)->state, JOB_EXECUTING);
+	assert_int_equal(job->state, JOB_QUEUED);
+}
+
+static void later_jobs_of_others_do_not_keep_the_stopped_job_out(void **state)
+{
+	struct world *w = world_with_workers(state, 1, SLOTS);
+	const struct job_entry *job = crowd_worker(w, false);
+	const struct job_entry *neighbour = worker_jobs_first(first_worker(w));
+
+	(void)SUBMIT(BOB, .array = {.first = 1, .last = 16, .step = 1});
+	report_exit(w, neighbour, 0);
+	assert_int_equal(job->state, JOB_EXECUTING);
+}
+
+static void stopped_job_preempts_the_neighbour_that_has_its_room(void **state)
+{
+	struct world *w = world_with_workers(state, 1, SLOTS);
+	const struct job_entry *job = crowd_worker(w, true);
+
+	assert_int_equal(job->state, JOB_EXECUTING);
+	assert_int_equal(first_worker(w)->used_slots, 1);
+}
+
+static void two_owners_that_crowd_a_worker_share_one_limit(void **state)
+{
+	struct world *w = world_with_workers(state, 1, SLOTS);
+	const struct worker_entry *worker = first_worker(w);
+
+	(void)crowd_worker(w, false);
+	(void)SUBMIT(ALICE, .array = {.first = 1, .last = 16, .step = 1});
+	(void)SUBMIT(BOB, .array = {.first = 1, .last = 16, .step = 1});
+	while (worker->used_slots > 2)
+		stop_for_shortage(w, worker_jobs_first(worker));
+	for (uint32_t i = 0; i < 8; i++) {
+		report_exit(w, worker_jobs_first(worker), 0);
+		assert_int_equal(worker->used_slots, 2);
+	}
+}
+
+static void stops_of_other_owners_prolong_the_limit_only_for_an_hour(void **state)
+{
+	struct world *w = world_with_workers(state, 1, SLOTS);
+	const struct job_entry *job = crowd_worker(w, false);
+
+	for (uint32_t i = 0; i < 4; i++) {
+		const struct job_entry *other = SUBMIT(BOB + i, .name = "other");
+
+		advance(w, 1000 * (uint64_t)SECOND);
+		assert_int_equal(job->state, JOB_QUEUED);
+		stop_for_shortage(w, other);
+	}
+	assert_int_equal(job->state, JOB_EXECUTING);
 }
 
 static void limit_holds_for_an_array_and_ends_with_it(void **state)
@@ -119,7 +206,7 @@ static void limit_holds_for_an_array_and_ends_with_it(void **state)
 	}
 	advance(w, 2 * SECOND);
 	assert_int_equal(record_of(w, array).state, JOB_DONE);
-	assert_int_equal(worker->slots, SLOTS);
+	assert_null(worker->slot_limit);
 }
 
 static void job_that_must_not_be_repeated_fails_as_the_workers_error(void **state)
@@ -165,7 +252,7 @@ static void lone_job_waits_at_once_and_costs_no_slots(void **state)
 	stop_for_shortage(w, job);
 	advance(w, 5 * SECOND);
 	assert_int_equal(job->state, JOB_SCHEDULED);
-	assert_int_equal(first_worker(w)->slots, SLOTS);
+	assert_null(first_worker(w)->slot_limit);
 }
 
 static void lone_job_outlasts_an_hour_of_another_program_but_not_for_ever(void **state)
@@ -261,6 +348,12 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		trace_test(stopped_job_waits_for_a_neighbour_and_keeps_its_retries),
 		trace_test(slots_return_in_time),
+		trace_test(other_owners_get_the_remaining_slots),
+		trace_test(exec_of_the_same_owner_starts),
+		trace_test(later_jobs_of_others_do_not_keep_the_stopped_job_out),
+		trace_test(stopped_job_preempts_the_neighbour_that_has_its_room),
+		trace_test(two_owners_that_crowd_a_worker_share_one_limit),
+		trace_test(stops_of_other_owners_prolong_the_limit_only_for_an_hour),
 		trace_test(limit_holds_for_an_array_and_ends_with_it),
 		trace_test(job_that_must_not_be_repeated_fails_as_the_workers_error),
 		trace_test(job_outlasts_hours_beside_a_neighbour_but_not_for_ever),
