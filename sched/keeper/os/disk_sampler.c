@@ -24,7 +24,7 @@
 #define INTERVAL_MAX_US SECOND_US
 /* While a low disk loses nothing, the interval doubles up to this. */
 #define STEADY_INTERVAL_US UINT64_C(50000)
-#define REPORT_INTERVAL_US (5 * SECOND_US)
+#define IDLE_INTERVAL_US   (5 * SECOND_US) /* for a launcher_dir */
 /* Pending writes are flushed if they exceed this part of the free space, which bounds its lag. */
 #define PENDING_DIVISOR   8u
 #define PENDING_MIN_BYTES (UINT64_C(1) << 20)
@@ -108,6 +108,8 @@ static struct comparison compare(const struct disk_sample *before, const struct 
 	struct comparison result = {.interval_us = INTERVAL_MAX_US,
 				    .has_news = now->period != before->period};
 
+	result.has_news |= now->launcher_is_read_only != before->launcher_is_read_only;
+
 	FOR_EACH_RESOURCE (disk, i) {
 		const struct disk_level old = before->levels[disk][i];
 		const struct disk_level level = now->levels[disk][i];
@@ -116,11 +118,6 @@ static struct comparison compare(const struct disk_sample *before, const struct 
 		result.has_news |= level.free != old.free || level.total != old.total;
 	}
 	return result;
-}
-
-static bool has_launcher_disk(const struct disk_sampler *s)
-{
-	return s->sample.levels[DISK_OF_LAUNCHER][RESOURCE_BYTES].total > 0;
 }
 
 static void wait_us(struct disk_sampler *s, uint64_t delay_us)
@@ -136,8 +133,8 @@ static void wait_us(struct disk_sampler *s, uint64_t delay_us)
 static void rest(struct disk_sampler *s)
 {
 	s->is_resting = true;
-	if (has_launcher_disk(s))
-		wait_us(s, REPORT_INTERVAL_US);
+	if (s->sample.levels[DISK_OF_LAUNCHER][RESOURCE_BYTES].total > 0)
+		wait_us(s, IDLE_INTERVAL_US);
 	else if (!s->stopping)
 		pthread_cond_wait(&s->wakeup, &s->lock);
 	s->is_resting = false;
@@ -167,19 +164,14 @@ static struct comparison take_sample(struct disk_sampler *s, bool has_rested)
 static void *thread_main(void *argument)
 {
 	struct disk_sampler *s = argument;
-	uint64_t steady_us = INTERVAL_MIN_US, next_report_us = 0;
+	uint64_t steady_us = INTERVAL_MIN_US;
 	bool has_rested = true;
 
 	pthread_mutex_lock(&s->lock);
 	while (!s->stopping) {
-		const bool had_launcher_disk = has_launcher_disk(s);
 		const struct comparison result = take_sample(s, has_rested);
-		const bool is_report_due = had_launcher_disk != has_launcher_disk(s) ||
-					   (had_launcher_disk && clock_now_us() >= next_report_us);
 
-		if (is_report_due)
-			next_report_us = clock_now_us() + REPORT_INTERVAL_US;
-		if (result.has_news || is_report_due)
+		if (result.has_news)
 			(void)eventfd_write(s->event_fd, 1);
 		steady_us = result.has_news ? INTERVAL_MIN_US
 					    : min_u64(2 * steady_us, STEADY_INTERVAL_US);

@@ -22,7 +22,7 @@ struct disk_sampler;
 
 struct disk_sampler *disk_sampler_open(const char *data_dir);
 void disk_sampler_close(struct disk_sampler *sampler);
-/* Readable when a level has changed, and now and then for the launcher's disk. */
+/* Readable when the sample has changed. */
 int disk_sampler_fd(const struct disk_sampler *sampler);
 struct disk_sample disk_sampler_take(struct disk_sampler *sampler);
 /* Bring a sample up to date without the thread, which can hang. For a forked child, so it takes no lock. */
