@@ -23,12 +23,14 @@ static void list_store_reserve(const struct node *n, struct problem_list *list)
 	const struct host_disk *disk = &n->host->disk;
 	const enum store_state state = store_status(n->store).state;
 	const bool fits_segment = disk->total_bytes == 0 || disk->free_bytes >= WAL_FILE_MAX;
+	const bool is_quota = fits_segment ? disk->has_inode_quota : disk->has_byte_quota;
 
 	if (n->embedded && state != STORE_EMPTY && state != STORE_FAULT &&
 	    (!fits_segment || host_disk_lacks_inodes(disk)))
 		problem_add(list, PROBLEM_STORE_RESERVE, "",
-			    "the disk has no room for another log segment, so its replica stops "
-			    "once the reserved space is used up");
+			    "the %s has no room for another log segment, so its replica stops "
+			    "once the reserved space is used up",
+			    is_quota ? "disk quota" : "disk");
 }
 
 static void list_host(const struct node *n, struct problem_list *list)

@@ -56,11 +56,11 @@ static bool zero_fill(int fd, uint32_t size)
 	return fsync(fd) == 0;
 }
 
-/* Allocate without zero-filling, for when the WAL outruns its spares. Fails only if the disk is
- * full; a file system without fallocate() is fine. */
+/* Allocate without zero-filling, for when the WAL outruns its spares. Fails only if the disk or
+ * its quota is full; a file system without fallocate() is fine. */
 static bool reserve_space(int fd, uint32_t size)
 {
-	return fallocate(fd, 0, 0, size) == 0 || errno != ENOSPC;
+	return fallocate(fd, 0, 0, size) == 0 || (errno != ENOSPC && errno != EDQUOT);
 }
 
 int wal_prealloc_create(int dir_fd, const char *leaf, uint32_t size)

@@ -56,8 +56,9 @@ static const struct {
 	[BLOB_QUOTA_FULL] = {EXIT_NO_DIRECTOR,
 			     "files_max is used up by uploads that are recent or still needed"},
 	[BLOB_TOO_LARGE] = {EXIT_USAGE, "the upload is larger than the node's files_max setting"},
-	[BLOB_DISK_FAILED] = {EXIT_ERROR,
-			      "cannot store the upload: the node's disk is full or failing"},
+	[BLOB_DISK_FAILED] =
+		{EXIT_ERROR,
+		 "cannot store the upload: the node's disk is full, over quota or failing"},
 	[BLOB_DAMAGED] = {EXIT_ERROR, "a scheduler's copy of the upload is damaged"},
 	[BLOB_UNSUPPORTED] = {EXIT_ERROR, "the scheduler reports an unknown state of the upload"},
 	[BLOB_INVALID] = {EXIT_USAGE, "the upload's list of parts is invalid"},

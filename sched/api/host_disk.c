@@ -28,6 +28,14 @@ bool host_disk_lacks_room(const struct host_disk *disk)
 	return lacks_bytes(disk) || host_disk_lacks_inodes(disk);
 }
 
+/* `problem` may be NULL. */
+static void advise_on_quota(struct problem *problem)
+{
+	if (problem != NULL)
+		snprintf(problem->remedy, sizeof(problem->remedy),
+			 "delete files that count towards the quota, or have it raised");
+}
+
 void host_disk_list_problems(const struct host_disk *disk, const char *path,
 			     struct problem_list *list)
 {
@@ -45,14 +53,16 @@ void host_disk_list_problems(const struct host_disk *disk, const char *path,
 		problem = problem_add(list, PROBLEM_DISK_LOW, "",
 				      "the %s of %s has %" PRIu64 " MiB left", bytes, path,
 				      disk->free_bytes >> 20);
-	if (problem != NULL && disk->has_byte_quota)
-		snprintf(problem->remedy, sizeof(problem->remedy),
-			 "delete files that count towards the quota, or have it raised");
+	if (disk->has_byte_quota)
+		advise_on_quota(problem);
+	problem = NULL;
 	if (host_disk_lacks_inodes(disk))
-		problem_add(list, PROBLEM_INODES_FULL, "", "the %s of %s has no free inodes",
-			    inodes, path);
+		problem = problem_add(list, PROBLEM_INODES_FULL, "",
+				      "the %s of %s has no free inodes", inodes, path);
 	else if (disk->free_inodes < min_u64(disk->total_inodes / LOW_DIVISOR, LOW_INODES_MAX))
-		problem_add(list, PROBLEM_INODES_LOW, "",
-			    "the %s of %s has %" PRIu64 " inodes left", inodes, path,
-			    disk->free_inodes);
+		problem = problem_add(list, PROBLEM_INODES_LOW, "",
+				      "the %s of %s has %" PRIu64 " inodes left", inodes, path,
+				      disk->free_inodes);
+	if (disk->has_inode_quota)
+		advise_on_quota(problem);
 }

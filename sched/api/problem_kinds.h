@@ -33,7 +33,7 @@
 	  "if the cluster exists already, restore its quorum; see the log", \
 	  .level = HEALTH_UNAVAILABLE) \
 	X(PROBLEM_DISK_FAULT, "fault", NODE, CRITICAL, \
-	  "the scheduler's disk is full, stalled or has failed", \
+	  "the scheduler's disk is full, over quota, stalled or has failed", \
 	  "check that scheduler's disk and log (of a service: journalctl -u scheduler)", \
 	  .level = HEALTH_UNAVAILABLE) \
 	X(PROBLEM_DATABASE_FAULT, "database-fault", NODE, CRITICAL, \
@@ -55,7 +55,7 @@
 	  "this node failed its job self-test", "run `witan doctor` on that machine", \
 	  .level = HEALTH_DEGRADED) \
 	X(PROBLEM_UNHEALTHY, "unhealthy", NODE, ERROR, \
-	  "this node's disk is full, or its health check or a hook fails", \
+	  "this node's disk or disk quota is full, or its health check or a hook fails", \
 	  "fix the cause; the worker then takes jobs again by itself", .level = HEALTH_DEGRADED) \
 	X(PROBLEM_UDP_BLOCKED, "udp-blocked", NODE, WARNING, \
 	  "UDP to or from this node is blocked, so gossip uses TCP", \

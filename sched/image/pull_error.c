@@ -22,7 +22,6 @@
 #define STATUS     "(status:?|code:?|code from registry|HTTP) "
 #define RATE_LIMIT STATUS "429|too many requests| toomanyrequests"
 #define OVERLOADED STATUS "(408|5[0-9][0-9])|" RATE_LIMIT
-#define NO_SPACE   "no space left on device|disk quota exceeded"
 #define NO_VARIANT "no image found in (manifest list|image index)"
 #define DAMAGED    "Digest did not match|Manifest does not match provided manifest digest"
 /* skopeo shows an answer's status only if its body has no error code. */
@@ -41,7 +40,8 @@ struct rule {
 
 /* In each table, the first match counts. */
 static const struct rule local_rules[] = {
-	{NO_SPACE, PULL_DISK_FULL, DISK_FULL, QUOTE_NOTHING},
+	{"no space left on device", PULL_DISK_FULL, DISK_FULL, QUOTE_NOTHING},
+	{"disk quota exceeded", PULL_DISK_FULL, DISK_QUOTA_FULL, QUOTE_NOTHING},
 	{NO_VARIANT, PULL_REFUSED, NO_PLATFORM, QUOTE_NOTHING},
 	{0},
 };
@@ -82,8 +82,8 @@ bool pull_fail_with(struct pull_error *error, enum pull_cause cause, const char 
 bool pull_fail_errno(struct pull_error *error, const char *action)
 {
 	if (errno == ENOSPC || errno == EDQUOT)
-		return pull_fail_with(error, PULL_DISK_FULL, "the worker's %s is full",
-				      errno == EDQUOT ? "disk quota" : "disk");
+		return pull_fail_with(error, PULL_DISK_FULL,
+				      errno == EDQUOT ? DISK_QUOTA_FULL : DISK_FULL);
 	return pull_fail(error, "cannot %s: %s", action, strerror(errno));
 }
 

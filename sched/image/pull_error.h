@@ -4,9 +4,10 @@
 #include <stdbool.h>
 
 /* The secret with the login for the registry. */
-#define AUTH_SECRET "REGISTRY_AUTH"
-#define DISK_FULL   "the worker's disk is full"
-#define OVER_QUOTA  "the registry's pull quota is exhausted"
+#define AUTH_SECRET     "REGISTRY_AUTH"
+#define DISK_FULL       "the worker's disk is full"
+#define DISK_QUOTA_FULL "the worker's disk quota is full"
+#define OVER_QUOTA      "the registry's pull quota is exhausted"
 
 enum pull_cause {
 	PULL_FAILED,      /* none of the following */

@@ -132,6 +132,15 @@ static enum tool_state wait_one_tick(const struct tool_call *call, int pid_fd)
 	return TOOL_RUNNING;
 }
 
+static bool fail_for_room(const struct tool_call *call, struct pull_error *error)
+{
+	struct disk_capacity disk;
+
+	(void)disk_capacity_read(call->directory, &disk);
+	return pull_fail_with(error, PULL_DISK_FULL,
+			      disk.bytes.is_quota ? DISK_QUOTA_FULL : DISK_FULL);
+}
+
 /* Returns true once the tool has exited, and false if it has to be killed. */
 static bool watch_tool(const struct tool_call *call, int pid_fd, int err_fd,
 		       struct pull_error *error)
@@ -146,7 +155,7 @@ static bool watch_tool(const struct tool_call *call, int pid_fd, int err_fd,
 		if (is_interrupted())
 			return pull_fail(error, "the pull was interrupted");
 		if (state == TOOL_OUT_OF_ROOM)
-			return pull_fail_with(error, PULL_DISK_FULL, DISK_FULL);
+			return fail_for_room(call, error);
 		if (state == TOOL_EXITED)
 			return true;
 		awaits_manifest = awaits_manifest && !log_has(err_fd, LOG_BLOB_REQUEST);
@@ -191,10 +200,10 @@ static bool explain_crash(const struct tool_call *call, struct pull_error *error
 	struct disk_capacity disk;
 
 	if (disk_capacity_read(call->directory, &disk) && disk.bytes.free < FULL_DISK_MARGIN)
-		return pull_fail_with(error, PULL_DISK_FULL, DISK_FULL);
+		return fail_for_room(call, error);
 	return pull_fail(error,
 			 "%s crashed; the job's --processes may be too low for it, or the worker's "
-			 "disk full",
+			 "disk or disk quota full",
 			 call->argv[0]);
 }
 

@@ -65,12 +65,13 @@ struct checkpoint_text checkpoint_reason(const struct job_checkpoint *checkpoint
 		[CHECKPOINT_OVER_OWNER_LIMIT] =
 			"saved one, but there was no room in the owner's --stored-files limit",
 		[CHECKPOINT_OVER_FILES_MAX] = "saved one, but there was no room in files_max",
-		[CHECKPOINT_DISK_FAILED] = "saved one, but the director's disk was full",
+		[CHECKPOINT_DISK_FAILED] =
+			"saved one, but the director's disk or disk quota was full",
 		[CHECKPOINT_DAMAGED] =
 			"saved one, but out.checkpoint is damaged on its worker, or gone",
 		[CHECKPOINT_SAVE_KILLED] = "was killed before one was packed; see kill_after",
 		[CHECKPOINT_SAVE_NO_ROOM] =
-			"wrote one, but its worker's disk had no room to pack it",
+			"wrote one, but its worker's disk or disk quota had no room to pack it",
 		[CHECKPOINT_SAVE_IO_ERROR] =
 			"wrote one, but it could not be packed: its stderr has the error",
 	};

@@ -34,6 +34,8 @@ const char *end_reason_display_text(enum end_reason reason, const char *text)
 {
 	if (reason == END_REASON_LEASE_EXPIRED)
 		return "killed: the lease from the director expired";
+	if (reason == END_REASON_OUTPUT_LOST)
+		return "job output is incomplete: the worker's disk is full or over quota";
 	if (reason == END_REASON_NO_WORKDIR)
 		return "the working directory of the job's earlier steps no longer exists";
 	return text;

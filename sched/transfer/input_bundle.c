@@ -334,7 +334,7 @@ static void advance(struct transfer *t, struct input_bundle *b)
 		return;
 	b->lacks_room = blob_state_is_storage_failure(b->writer->state);
 	if (b->writer->state == BLOB_DISK_FAILED)
-		fail_bundle(t, b, "the worker's disk is full or failing", false);
+		fail_bundle(t, b, "the worker's disk is full, over quota or failing", false);
 	else if (b->writer->state != BLOB_PENDING)
 		fail_bundle(t, b, "files_max on the worker is used up", false);
 	else if (b->writer->phase == WRITER_OPEN)

@@ -41,13 +41,17 @@ const char *full_disk_reason(const struct worker *w)
 {
 	if (w->space.is_full)
 		return w->space.has_quota ? QUOTA_FULL_REASON : DISK_FULL_REASON;
-	return launcher_disk_is_full(w) ? LAUNCHER_DISK_FULL_REASON : NULL;
+	if (!launcher_disk_is_full(w))
+		return NULL;
+	return launcher_disk(w).has_byte_quota ? "the disk quota of its launcher_dir is full"
+					       : LAUNCHER_DISK_FULL_REASON;
 }
 
 /* `setting` names the directory that is on the disk. */
-static void list_filler(const struct disk_filler *filler, const char *setting,
+static void list_filler(const struct disk_filler *filler, const char *setting, bool is_quota,
 			struct problem_list *list)
 {
+	const char *place = is_quota ? "in the disk quota" : "on the disk";
 	struct problem *problem;
 
 	if (id_is_none(filler->job))
@@ -61,10 +65,10 @@ static void list_filler(const struct disk_filler *filler, const char *setting,
 	else
 		problem = problem_add(list, PROBLEM_DISK_LOW, "",
 				      "job %.8s holds %" PRIu64
-				      " MiB on the disk of %s, and is killed if that fills up",
-				      id_text(filler->job).s, filler->bytes >> 20, setting);
+				      " MiB %s of %s, and is killed if that fills up",
+				      id_text(filler->job).s, filler->bytes >> 20, place, setting);
 	snprintf(problem->remedy, sizeof(problem->remedy),
-		 "make room on that disk, or see whose job it is: witan job show %.8s",
+		 "make room there, or see whose job it is: witan job show %.8s",
 		 id_text(filler->job).s);
 }
 
@@ -92,8 +96,9 @@ void disk_problems_list(const struct worker *w, struct problem_list *list)
 
 	host_disk_list_problems(&disk, status->launcher_disk.path, list);
 	if (spool_has_running(&w->spool)) {
-		list_filler(&status->filler, "data_dir", list);
-		list_filler(&status->launcher_disk.filler, "launcher_dir", list);
+		list_filler(&status->filler, "data_dir", w->space.has_quota, list);
+		list_filler(&status->launcher_disk.filler, "launcher_dir", disk.has_byte_quota,
+			    list);
 	}
 	if (full_disk_reason(w))
 		list_unpacked(w, list);

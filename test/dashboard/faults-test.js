@@ -71,7 +71,7 @@ async function testRaftStore() {
       '-e', 'inject=fsync,fdatasync:delay_enter=1000s']);
     await new Promise((attached) => { tracer.stderr.once('data', attached); });
     await witanOn('s2', 'submit', '--', 'true');
-    await seeOnEveryPage('disk is full, stalled or has failed', 'journalctl');
+    await seeOnEveryPage('disk is full, over quota, stalled or has failed', 'journalctl');
     await ui.see('Unhealthy', 'tbody');
     tracer.kill();
     await seeRecovery();

@@ -76,7 +76,7 @@ static int follow_into(struct element_store *store, const struct element_copy *c
 	if (result.output_cut)
 		fail(EXIT_OK,
 		     "warning: the output in %s has a gap: it exceeded --max-output, or the "
-		     "worker's disk was full",
+		     "worker's disk or disk quota was full",
 		     path);
 	copy->entry->is_cut = result.output_cut;
 	store->has_cut_output = store->has_cut_output || result.output_cut;

@@ -64,7 +64,8 @@ const char *copy_state_reason(enum copy_state state)
 		[COPY_SINGLE] = "one scheduler has a copy; no other is running or has room",
 		[COPY_NO_QUOTA] =
 			"only the worker has the files: no room in files_max or the owner's limit",
-		[COPY_DISK_FAILED] = "only the worker has the files: the director's disk is full",
+		[COPY_DISK_FAILED] =
+			"only the worker has the files: the director's disk or disk quota is full",
 		[COPY_UNREACHABLE] = "no node that has the files can be reached",
 		[COPY_LOST] = "the files are lost: never saved, expired or worker removed",
 		[COPY_DAMAGED] = "the files are damaged on their worker, and have no copy",

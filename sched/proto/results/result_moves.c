@@ -22,7 +22,7 @@ const char *move_state_reason(uint32_t state)
 		[MOVE_DONE] = "the schedulers have a copy",
 		[MOVE_NOT_ENDED] = "the job has not ended",
 		[MOVE_NO_QUOTA] = "no room in files_max or the owner's limit",
-		[MOVE_DISK_FAILED] = "the director's disk is full",
+		[MOVE_DISK_FAILED] = "the director's disk or disk quota is full",
 		[MOVE_NO_SCHEDULER] = "no other scheduler is running or has room",
 		[MOVE_UNREADABLE] = ("the files are damaged or missing, unless `witan job show` "
 				     "says that they stay unpacked"),

@@ -166,10 +166,11 @@ void compaction_abort_snapshot(struct embedded_store *s, struct outbox *outbox)
 void compaction_back_off(struct embedded_store *s, struct outbox *outbox)
 {
 	if (s->compaction.retry_us == 0)
-		outbox_log(outbox, LOG_LEVEL_ERROR,
-			   "no space left for a snapshot: the log cannot be compacted until disk "
-			   "space is freed; retrying every %u s",
-			   DISK_FULL_RETRY_US / 1000000);
+		outbox_log(
+			outbox, LOG_LEVEL_ERROR,
+			"no space left for a snapshot: the log cannot be compacted until the disk "
+			"or its quota has room; retrying every %u s",
+			DISK_FULL_RETRY_US / 1000000);
 	s->compaction.retry_us = s->now_us + DISK_FULL_RETRY_US;
 }
 

@@ -234,8 +234,9 @@ static void handle_disk_full(struct embedded_store *s, struct outbox *outbox)
 	s->disk_full = true;
 	raft_set_disk_full(&s->raft, true);
 	outbox_log(outbox, LOG_LEVEL_ERROR,
-		   "disk full: the store is paused until space is freed in the data directory");
-	embedded_notify_fault(ERR_NO_SPACE, "no space left for the store's log", outbox);
+		   "disk full or over quota: the store is paused until space is freed in the data "
+		   "directory");
+	embedded_notify_fault(ERR_NO_SPACE, "no space or quota left for the store's log", outbox);
 }
 
 /* No write is in progress, so the WAL is durable up to its end. */
