@@ -20,7 +20,7 @@
 	X(ERR_TIMEOUT, "timed out")                                                                \
 	X(ERR_CLOSED, "connection closed by peer")                                                 \
 	X(ERR_UNREACHABLE, "unreachable")                                                          \
-	X(ERR_NO_SPACE, "no space left on the disk")                                               \
+	X(ERR_NO_SPACE, "no space left on the disk or in its quota")                               \
 	X(ERR_CORRUPT, "the file is damaged")                                                      \
 	X(ERR_IO, "I/O error")                                                                     \
 	X(ERR_FENCED, "leadership has changed")                                                    \

@@ -23,7 +23,7 @@ const STATE_MEANINGS = {
   'no-director': 'No scheduler can lead',
   'no-quorum': 'A majority of the voters is unreachable',
   'loss-unconfirmed': 'There is no quorum. Bring the voters back, or confirm that they are lost',
-  fault: 'This scheduler’s disk is full, hangs or has failed',
+  fault: 'This scheduler’s disk is full, over quota, hanging or failing',
 };
 
 /** @type {Record<string, string | undefined>} These take precedence. */

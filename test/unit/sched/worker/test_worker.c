@@ -63,8 +63,8 @@ static void an_order_waits_for_the_disk_only_after_the_disk_failed(void **state)
 	w->held[0].disk.err = ERR_NO_SPACE;
 	release_disk(w);
 	assert_int_equal(reported_kind(w, 2, &r), REPORT_REFUSED);
-	assert_string_equal(r.reason,
-			    "cannot write the assignment to the spool: no space left on the disk");
+	assert_string_equal(r.reason, "cannot write the assignment to the spool: no space left on "
+				      "the disk or in its quota");
 	assert_int_equal(r.code, REFUSAL_WORKER_FAULT);
 	say_order(w, anna, 4, 3);
 	assert_int_equal(w->spawns, 2);
