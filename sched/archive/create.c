@@ -12,8 +12,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "core/base/minmax.h"
 #include "core/os/fd.h"
+#include "sched/archive/entry_writer.h"
 #include "sched/archive/ignore.h"
 #include "sched/archive/link_target.h"
 #include "sched/archive/results_writer.h"
@@ -25,33 +25,21 @@
 #include "sched/report/report.h"
 
 #define BLOCK_BYTES (64 << 10)
-/* Per file; later holes are sent as zeros. Readers that use libarchive take quadratic time for the list. */
-#define DATA_RANGES_MAX 10000u
 /* The depth of the directories above an upload path, which has depth 0. */
 #define PARENT_LEVEL (-1)
 /* Below a link's target. Each level takes a descriptor and stack space. */
 #define LINKED_DEPTH_MAX 100u
 
 struct creator {
-	struct tar_writer archive;
-	struct tar_entry entry;
-	struct tar_ranges ranges; /* of `entry` */
-	/* Files may vanish or shrink, because a parallel step is still running. */
-	bool tolerate_changes;
-	bool incomplete;                       /* a result file could not be read */
-	bool has_changing_file;                /* a result file changed while it was read */
+	struct entry_writer out;
 	const struct uploaded_files *uploaded; /* NULL for an upload */
 	bool adds_unchanged;                   /* only those files; otherwise only the rest */
 	enum link_copies link_copies;
 	struct bytes link_patterns; /* all download patterns */
-	bool is_confined;           /* see struct result_sources */
-	/* If one is set, the current file is read through it, and not by its path. The second has O_PATH. */
-	const int *linked_fd, *confined_fd;
-	const char *pattern;      /* the current download pattern */
-	bool has_refused_pattern; /* it leads outside, and that has been reported */
-	const char *filter;       /* a download pattern that names must match, or NULL */
-	bool names_inputs;        /* the current pattern asks for them */
-	struct bytes excluded;    /* download patterns that names must not match */
+	const int *linked_fd;  /* if set, the current file is read from it, and not from its path */
+	const char *filter;    /* a download pattern that names must match, or NULL */
+	bool names_inputs;     /* the current pattern asks for them */
+	struct bytes excluded; /* download patterns that names must not match */
 	struct name_set *written; /* if set, it gets the files' names instead of the archive */
 	struct name_set earlier;  /* what has been copied from earlier attempts */
 	struct name_set dropped;  /* their files that this attempt's displace */
@@ -63,18 +51,12 @@ struct creator {
 	struct ignore_rules ignored;
 };
 
-/* Returns whether to continue: one unreadable result must not cost the others. */
+/* Returns whether to continue. A mere listing reports nothing. */
 static bool read_failed(struct creator *c, const char *path, int errnum)
 {
-	if (c->result_visitor || c->name_visitor || c->written ||
-	    (c->tolerate_changes && errnum == ENOENT))
+	if (c->result_visitor || c->name_visitor || c->written)
 		return true;
-	/* See refuse_outside(). */
-	const bool may_be_outside = c->is_confined && !link_target_has_parent_inside(path);
-
-	report("cannot read %s: %s", may_be_outside ? c->pattern : path, strerror(errnum));
-	c->incomplete = true;
-	return c->tolerate_changes;
+	return entry_writer_read_failed(&c->out, path, errnum);
 }
 
 static bool is_directory(const FTSENT *file)
@@ -86,233 +68,6 @@ static bool is_ignored(const struct creator *c, const FTSENT *file, const char *
 {
 	return strcmp(name, UNPACK_MARKER) == 0 ||
 	       (file->fts_level > 0 && ignore_rules_match(&c->ignored, name, is_directory(file)));
-}
-
-static void describe(struct creator *c, enum tar_kind kind, const char *name, const struct stat *st)
-{
-	const struct uploaded_file *uploaded =
-		c->uploaded ? uploaded_files_find(c->uploaded, name) : NULL;
-	struct tar_entry *entry = &c->entry;
-
-	/* It fits, because the kernel has accepted a path that ends with it. */
-	(void)tar_entry_set_name(entry, bytes_str(name));
-	entry->kind = kind;
-	entry->permissions = st->st_mode & 0777;
-	entry->size = kind == TAR_FILE ? (uint64_t)st->st_size : 0;
-	entry->mtime = (struct timespec){st->st_mtime > 0 ? st->st_mtime : 0, st->st_mtim.tv_nsec};
-	entry->was_uploaded = uploaded && !uploaded->unchanged && !uploaded->is_input;
-	entry->uploaded = entry->was_uploaded ? uploaded->digest : id_none;
-	entry->overwrote = kind != TAR_DIRECTORY && name_set_excludes(&c->dropped, name, false);
-	c->ranges.count = 0;
-}
-
-static bool write_header(struct creator *c)
-{
-	return tar_writer_begin_entry(&c->archive, &c->entry, &c->ranges);
-}
-
-/* Lists the ranges that hold data, if the file has holes. The last range ends at the file's size,
- * and may be empty. */
-static void describe_holes(struct creator *c, int fd, const struct stat *st)
-{
-	off_t end = 0;
-
-	if (st->st_blocks >= st->st_size / S_BLKSIZE)
-		return;
-	for (uint32_t count = 1; end < st->st_size; count++) {
-		off_t start = lseek(fd, end, SEEK_DATA);
-
-		if (start < 0)
-			start = errno == ENXIO ? st->st_size : end;
-		if (start > st->st_size)
-			start = st->st_size;
-		end = count < DATA_RANGES_MAX ? lseek(fd, start, SEEK_HOLE) : -1;
-		if (end <= start || end > st->st_size)
-			end = st->st_size;
-		if (end - start < st->st_size)
-			tar_ranges_add(&c->ranges, (uint64_t)start, (uint64_t)(end - start));
-	}
-}
-
-/* Moves `range` past what has been written. That is less than all if the file has shrunk. */
-static bool write_range(struct creator *c, int fd, const char *path, struct tar_range *range)
-{
-	static char data[4 * BLOCK_BYTES];
-
-	while (range->len > 0) {
-		const ssize_t n =
-			pread(fd, data, min_u64(range->len, sizeof(data)), (off_t)range->offset);
-
-		if (n <= 0)
-			return n == 0 || report("cannot read %s: %s", path, strerror(errno));
-		if (!tar_writer_write(&c->archive, bytes_of(data, (size_t)n)))
-			return false;
-		range->offset += (size_t)n;
-		range->len -= (size_t)n;
-	}
-	return true;
-}
-
-static bool write_content(struct creator *c, int fd, const char *path)
-{
-	if (c->ranges.count == 0)
-		tar_ranges_add(&c->ranges, 0, c->entry.size);
-	for (size_t i = 0; i < c->ranges.count; i++) {
-		struct tar_range left = c->ranges.items[i];
-
-		if (!write_range(c, fd, path, &left))
-			return false;
-		if (left.len > 0)
-			return c->tolerate_changes || report("%s shrank while it was read", path);
-	}
-	return true;
-}
-
-/* Files in /proc and /sys state a size that is not that of their content. They use no blocks. */
-static bool has_false_size(int fd, const struct stat *listed)
-{
-	const off_t last = listed->st_size > 0 ? listed->st_size - 1 : 0;
-	struct stat now;
-	char end[2];
-
-	if (listed->st_blocks > 0 || pread(fd, end, sizeof(end), last) == listed->st_size - last)
-		return false;
-	return fstat(fd, &now) == 0 && now.st_size == listed->st_size;
-}
-
-static int open_regular(const struct creator *c, const FTSENT *file)
-{
-	const int flags = O_RDONLY | O_NONBLOCK | O_CLOEXEC;
-	char link[32];
-
-	if (c->linked_fd)
-		return fcntl(*c->linked_fd, F_DUPFD_CLOEXEC, 0);
-	if (!c->confined_fd)
-		return open(file->fts_path, flags | (file->fts_level > 0 ? O_NOFOLLOW : 0));
-	snprintf(link, sizeof(link), "/proc/self/fd/%d", *c->confined_fd);
-	return open(link, flags);
-}
-
-static bool add_regular(struct creator *c, const FTSENT *file, const char *name)
-{
-	const int fd = open_regular(c, file);
-
-	if (fd < 0)
-		return read_failed(c, file->fts_path, errno);
-	if (has_false_size(fd, file->fts_statp)) {
-		close(fd);
-		report("cannot read %s: its size is not that of its content; use a copy of it",
-		       file->fts_path);
-		c->incomplete = true;
-		return c->tolerate_changes;
-	}
-	describe(c, TAR_FILE, name, file->fts_statp);
-	describe_holes(c, fd, file->fts_statp);
-	bool ok = write_header(c) && write_content(c, fd, file->fts_path);
-	struct stat now;
-
-	if (ok && fstat(fd, &now) == 0 &&
-	    (now.st_size != file->fts_statp->st_size ||
-	     memcmp(&now.st_mtim, &file->fts_statp->st_mtim, sizeof(now.st_mtim)) != 0)) {
-		c->has_changing_file = true;
-		if (c->tolerate_changes)
-			report("%s changed while it was saved", file->fts_path);
-		else
-			ok = report("%s changed while it was read; try again once it is complete, "
-				    "or list it in .witanignore",
-				    file->fts_path);
-	}
-	close(fd);
-	return ok;
-}
-
-static bool add_symlink(struct creator *c, const FTSENT *file, const char *name)
-{
-	const size_t room = sizeof(c->entry.target) - 1;
-	const ssize_t len = c->confined_fd ? readlinkat(*c->confined_fd, "", c->entry.target, room)
-					   : readlink(file->fts_path, c->entry.target, room);
-
-	if (len < 0)
-		return read_failed(c, file->fts_path, errno);
-	c->entry.target[len] = '\0';
-	describe(c, TAR_LINK, name, file->fts_statp);
-	tar_entry_observer *const on_entry = c->archive.on_entry;
-
-	/* A link that leads nowhere is saved, but does not count as the output of a download path. */
-	if (on_entry && access(file->fts_path, F_OK) != 0)
-		c->archive.on_entry = NULL;
-	const bool ok = write_header(c);
-
-	c->archive.on_entry = on_entry;
-	return ok;
-}
-
-static bool add_entry(struct creator *c, const FTSENT *file, const char *name)
-{
-	switch (file->fts_info) {
-	case FTS_D:
-		describe(c, TAR_DIRECTORY, name, file->fts_statp);
-		return name[0] == '\0' || write_header(c);
-	case FTS_F:
-		return add_regular(c, file, name);
-	case FTS_SL:
-	case FTS_SLNONE:
-		return add_symlink(c, file, name);
-	case FTS_DNR:
-	case FTS_ERR:
-	case FTS_NS:
-		return read_failed(c, file->fts_path, file->fts_errno);
-	case FTS_DEFAULT:         /* sockets, pipes and devices are left out */
-		if (!c->uploaded) /* they have no content that results could lack */
-			report(LEFT_OUT_FORMAT, file->fts_path);
-		return file->fts_level > 0 || c->tolerate_changes;
-	default:
-		return true;
-	}
-}
-
-/* It names only the pattern, because the names that matched may be the worker's. */
-static void refuse_outside(struct creator *c)
-{
-	if (!c->has_refused_pattern)
-		report("cannot save %s: a link leads out of the job's directory; copy the file "
-		       "instead",
-		       c->pattern);
-	c->has_refused_pattern = c->incomplete = true;
-}
-
-/* A parallel step can put a link into the path at any time. So the file is checked after it is opened,
- * and then read only through that descriptor. */
-static bool add_confined_entry(struct creator *c, const FTSENT *file, const char *name)
-{
-	const int kind = file->fts_info;
-	const bool is_link = kind == FTS_SL || kind == FTS_SLNONE;
-	struct stat st;
-
-	if (c->linked_fd || (kind != FTS_F && kind != FTS_D && !is_link))
-		return add_entry(c, file, name);
-	const int no_follow = is_link || file->fts_level > 0 ? O_NOFOLLOW : 0;
-	AUTO_FD fd = open(file->fts_path, O_PATH | O_CLOEXEC | no_follow);
-
-	if (fd < 0 || fstat(fd, &st) != 0)
-		return read_failed(c, file->fts_path, errno);
-	if (!link_target_is_inside(fd)) {
-		refuse_outside(c);
-		return true;
-	}
-	if ((st.st_mode & S_IFMT) != (file->fts_statp->st_mode & S_IFMT)) {
-		report("%s changed while it was saved", file->fts_path);
-		c->has_changing_file = true;
-		return true;
-	}
-	const FTSENT opened = {
-		.fts_info = file->fts_info, .fts_path = file->fts_path, .fts_statp = &st};
-
-	c->confined_fd = &fd;
-	const bool ok = add_entry(c, &opened, name);
-
-	c->confined_fd = NULL;
-	return ok;
 }
 
 /* How much of `path` is left out of the names in the archive. A path outside the current directory
@@ -381,6 +136,13 @@ static bool is_wanted_result(const struct creator *c, const FTSENT *file, const 
 		(name[0] && download_pattern_matches(c->filter, name)));
 }
 
+static bool add_entry(struct creator *c, const FTSENT *file, const char *name)
+{
+	if (c->linked_fd)
+		return entry_writer_add_open(&c->out, file, name, *c->linked_fd);
+	return entry_writer_add(&c->out, file, name);
+}
+
 static bool visit(struct creator *c, const FTSENT *file, const char *name)
 {
 	const int kind = file->fts_info;
@@ -402,11 +164,8 @@ static bool visit(struct creator *c, const FTSENT *file, const char *name)
 			return true;
 		return !is_wanted_result(c, file, name) || name_set_add(c->written, name, false);
 	}
-	if (c->uploaded && !is_wanted_result(c, file, name))
-		return true;
 	if (c->uploaded)
-		return c->is_confined ? add_confined_entry(c, file, name)
-				      : add_entry(c, file, name);
+		return !is_wanted_result(c, file, name) || add_entry(c, file, name);
 	if (kind == FTS_D &&
 	    !ignore_rules_load(&c->ignored, file->fts_path, strlen(name), file->fts_level))
 		return false;
@@ -577,15 +336,15 @@ static bool add_tree(struct creator *c, char *path)
 
 static void creator_init(struct creator *c, struct tar_writer archive)
 {
-	*c = (struct creator){.archive = archive};
+	*c = (struct creator){.out = {.archive = archive, .dropped = &c->dropped}};
 	name_set_init(&c->earlier);
 	name_set_init(&c->dropped);
 }
 
 static bool creator_finish(struct creator *c, bool ok)
 {
-	ok = ok && tar_writer_finish(&c->archive);
-	free(c->ranges.items);
+	ok = ok && tar_writer_finish(&c->out.archive);
+	free(c->out.ranges.items);
 	name_set_fini(&c->earlier);
 	name_set_fini(&c->dropped);
 	return ok;
@@ -694,10 +453,10 @@ static bool add_match(struct creator *c, char *path)
 {
 	struct link_target target;
 
-	if (!c->is_confined || access(path, F_OK) != 0 || link_target_find(path, &target))
+	if (!c->out.is_confined || access(path, F_OK) != 0 || link_target_find(path, &target))
 		return add_tree(c, path);
 	if (!c->written)
-		refuse_outside(c);
+		entry_writer_refuse_outside(&c->out);
 	return true;
 }
 
@@ -717,8 +476,8 @@ static bool add_matches(struct creator *c, struct bytes pattern)
 	if (recursive != whole)
 		snprintf(text, sizeof(text), "%.*s",
 			 (int)(recursive ? (size_t)(recursive - whole - 1) : pattern.len), whole);
-	c->pattern = whole;
-	c->has_refused_pattern = false;
+	c->out.pattern = whole;
+	c->out.has_refused_pattern = false;
 	c->filter = recursive ? whole : NULL;
 	c->names_inputs = job_inputs_named_by(pattern);
 	globbing = c;
@@ -733,7 +492,8 @@ static bool add_matches(struct creator *c, struct bytes pattern)
 		    (strcmp(basename(path), ".") != 0 || strcmp(text, ".") == 0))
 			ok = add_match(c, path);
 	}
-	c->filter = c->pattern = NULL;
+	c->filter = NULL;
+	c->out.pattern = NULL;
 	globbing = NULL;
 	globfree(&found);
 	return ok;
@@ -744,7 +504,7 @@ static bool add_results(struct creator *c, struct bytes patterns)
 	while (patterns.len > 0)
 		if (!add_matches(c, bytes_split(patterns, '\n', &patterns)))
 			return false;
-	return tar_writer_finish_entry(&c->archive);
+	return tar_writer_finish_entry(&c->out.archive);
 }
 
 static bool add_earlier_results(struct creator *c, const struct result_sources *sources)
@@ -760,7 +520,7 @@ static bool add_earlier_results(struct creator *c, const struct result_sources *
 	c->written = NULL;
 	const bool ok =
 		is_listed && earlier_results_copy(&sources->earlier, sources->patterns, &written,
-						  &c->archive, &c->earlier, &c->dropped);
+						  &c->out.archive, &c->earlier, &c->dropped);
 
 	name_set_fini(&written);
 	return ok;
@@ -768,11 +528,12 @@ static bool add_earlier_results(struct creator *c, const struct result_sources *
 
 static bool add_changed_results(struct creator *c, const struct result_sources *sources)
 {
-	c->tolerate_changes = true;
+	c->out.tolerate_changes = true;
+	c->out.uploaded = sources->uploaded;
 	c->uploaded = sources->uploaded;
 	c->link_copies = sources->link_copies;
 	c->link_patterns = sources->patterns;
-	c->is_confined = sources->is_confined;
+	c->out.is_confined = sources->is_confined;
 	return add_earlier_results(c, sources) && add_results(c, sources->patterns);
 }
 
@@ -805,19 +566,19 @@ bool create_results(struct results_writer *writer, const struct result_sources *
 	bool ok = add_changed_results(&c, sources);
 
 	if (ok) {
-		out->changed_size = c.archive.position;
+		out->changed_size = c.out.archive.position;
 		c.adds_unchanged = true;
 		check.is_at_unchanged = true;
 		ok = c.uploaded->count == 0 || add_results(&c, sources->patterns);
 	}
 	output_check_report(&check);
-	out->has_unreadable = c.incomplete;
+	out->has_unreadable = c.out.incomplete;
 	out->missing = unmatched_patterns_set(&check.missing);
 	out->unwritten = unmatched_patterns_set(&check.unwritten);
-	out->is_incomplete = sources->has_unfinished_files || c.has_changing_file ||
+	out->is_incomplete = sources->has_unfinished_files || c.out.has_changing_file ||
 			     sources->earlier.is_incomplete;
 	if (sources->notes_gaps)
-		c.archive.end_note = gaps_note_encode(results_summary_gaps(out), note);
+		c.out.archive.end_note = gaps_note_encode(results_summary_gaps(out), note);
 	output_check_fini(&check);
 	return creator_finish(&c, ok);
 }
@@ -831,7 +592,7 @@ bool create_changed_results(struct results_writer *writer, const struct result_s
 	c.excluded = excluded;
 	const bool ok = add_changed_results(&c, sources);
 
-	return creator_finish(&c, ok) && !c.incomplete;
+	return creator_finish(&c, ok) && !c.out.incomplete;
 }
 
 void list_results(struct bytes patterns, void (*visitor)(void *context, const struct stat *st),

@@ -6,6 +6,7 @@
 
 #include "core/base/bytes.h"
 #include "sched/archive/earlier_results.h"
+#include "sched/archive/entry_writer.h"
 #include "sched/archive/output_check.h"
 #include "sched/archive/results_writer.h"
 #include "sched/archive/upload_check.h"
@@ -13,8 +14,7 @@
 #include "sched/proto/results/output_gaps.h"
 
 /* In a workdir that steps share: empty while the upload is being unpacked. Never archived. */
-#define UNPACK_MARKER   ".witan-upload"
-#define LEFT_OUT_FORMAT "%s is neither a file nor a directory, and is left out"
+#define UNPACK_MARKER ".witan-upload"
 
 /* Archive the NULL-terminated `paths`, except what .witanignore lists. Closes `fd`. */
 bool create_upload(int fd, char *const *paths);
