@@ -18,8 +18,8 @@ struct output_check {
 	struct write_evidence evidence;
 	struct unmatched_patterns missing, unwritten;
 	bool is_at_unchanged; /* the entries from now on are as they were uploaded */
-	char undecided
-		[PATH_MAX]; /* a file that is FILE_UNDECIDED, and so has not counted; or empty */
+	/* A file that is FILE_UNDECIDED, and so has not counted; or empty. */
+	char undecided[PATH_MAX];
 };
 
 void output_check_init(struct output_check *check, struct bytes required,

@@ -3,13 +3,16 @@
 #include "sched/archive/rewrites.h"
 
 #include <fcntl.h>
+#include <linux/magic.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/inotify.h>
 #include <sys/stat.h>
+#include <sys/vfs.h>
 
 #include "core/base/grow.h"
 #include "core/base/limits.h"
+#include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "core/os/fd.h"
 #include "sched/archive/change_detection.h"
@@ -19,6 +22,10 @@
 
 /* Unless the files are replaceable. All processes of the user share the kernel's limit. */
 #define WATCHES_MAX 1024u
+/* The command waits while old files are read, and the size of a shared directory has no bound. Leaving a
+ * file out can hide a write, but never makes an old file pass. */
+#define READ_BUDGET_BYTES   (64u << 20)
+#define FILE_COST_MIN_BYTES 4096u
 
 struct file_state {
 	struct file_version link;   /* zero unless the name is a symbolic link */
@@ -30,14 +37,14 @@ struct old_file {
 	char *replaceable_name; /* NULL unless an earlier result would replace it */
 	int watch;              /* -1 if it has none */
 	struct id handle;       /* only without a watch; see read_handle() */
-	struct id
-		content; /* id_none if the status and the watch show every write, or if unreadable */
+	struct id content;      /* id_none if it was not read; see record_content() */
 	struct file_state state;
 };
 
 struct rewrites {
 	int inotify_fd;
 	bool is_remote;
+	uint64_t read_budget;  /* what is left of READ_BUDGET_BYTES */
 	struct id_map by_name; /* digest_name() to an index in `files` */
 	struct old_file *files;
 	uint32_t count, capacity;
@@ -49,6 +56,7 @@ struct rewrites *rewrites_create(bool is_remote)
 
 	r->inotify_fd = -1;
 	r->is_remote = is_remote;
+	r->read_budget = READ_BUDGET_BYTES;
 	id_map_init(&r->by_name, FILE_NAMES_MAX);
 	return r;
 }
@@ -99,11 +107,37 @@ static int open_content(const char *name)
 	return open(name, O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
 }
 
-static void record_content(struct old_file *file, const char *name)
+/* There an ordinary store through a mapping changes no time, and memory bounds what there is to read. */
+static bool is_on_tmpfs(int fd)
 {
-	AUTO_FD fd = file->state.is_regular ? open_content(name) : -1;
+	struct statfs fs;
 
-	if (fd >= 0 && (file->watch < 0 || !file_system_tracks_stores(fd)))
+	return fstatfs(fd, &fs) == 0 && fs.f_type == TMPFS_MAGIC;
+}
+
+static bool take_from_budget(struct rewrites *r, uint64_t size)
+{
+	const uint64_t cost = max_u64(size, FILE_COST_MIN_BYTES);
+
+	if (cost > r->read_budget)
+		return false;
+	r->read_budget -= cost;
+	return true;
+}
+
+static void record_content(struct rewrites *r, struct old_file *file, const char *name)
+{
+	if (!file->state.is_regular)
+		return;
+	AUTO_FD path_fd = open(name, O_PATH | O_CLOEXEC);
+
+	if (path_fd < 0 || (file->watch >= 0 && file_system_tracks_stores(path_fd)))
+		return;
+	if (!is_on_tmpfs(path_fd) && !take_from_budget(r, file->state.target.size))
+		return;
+	AUTO_FD fd = open_content(name);
+
+	if (fd >= 0)
 		file->content = digest_data_blocks(fd);
 }
 
@@ -129,7 +163,7 @@ static void add_file(struct rewrites *r, const char *name, bool is_replaceable)
 		file.watch = add_watch(r, name, file.state.is_directory);
 	if (file.watch < 0)
 		file.handle = read_handle(name);
-	record_content(&file, name);
+	record_content(r, &file, name);
 	if (is_replaceable)
 		file.replaceable_name = must_strdup(name);
 	GROW(r->files, r->capacity, r->count + 1, 16);

@@ -2,8 +2,8 @@
  *
  * A new size or mtime shows most writes. Neither changes after `cp -p` or within one tick of the file
  * system's clock, and chmod and ln change the ctime too, so the files are also watched. A file without a
- * watch, or where a store through a mapping may change no time, is compared by its content too. Times are
- * only compared with earlier times of the same file. */
+ * watch, or where a store through a mapping may change no time, is compared by its content too, within a
+ * budget. Times are only compared with earlier times of the same file. */
 #pragma once
 
 #include "sched/archive/uploaded.h"
