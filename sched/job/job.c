@@ -139,11 +139,11 @@ static bool has_saved_nothing(const struct attempt_report *report)
 /* Only a job that was admitted without counting these bytes can lack the room. */
 static struct output_gaps gaps_that_fit(const struct job_spec *spec, struct output_gaps gaps)
 {
-	const size_t room = job_spec_size(spec) <= JOB_SIZE_MAX
-				    ? PATTERN_SET_SIZE(spec->exec_options.files.download.len)
-				    : 0;
+	const size_t room = PATTERN_SET_SIZE(spec->exec_options.files.download.len);
 
 	gaps.missing.len = MIN(gaps.missing.len, room);
+	if (job_spec_size(spec) > ELEMENT_SIZE_MAX)
+		gaps.missing.len = 0;
 	return gaps;
 }
 

@@ -5,7 +5,12 @@
  * also have written a match, because the upload or the job's directory may have had an old one. */
 #pragma once
 
+#include "sched/job/arrays/lines.h"
 #include "sched/job/job.h"
+
+/* The largest job_spec_size() whose record has room for the gaps of all steps. It exceeds what is
+ * admitted, because an element also has WITAN_LINE, WITAN_ARRAY and WITAN_INDEX. */
+#define ELEMENT_SIZE_MAX (JOB_SIZE_MAX + LINE_LENGTH_MAX + 256u)
 
 /* Call for each attempt that has ended. */
 void output_verdict_add_attempt(struct job *job, struct output_gaps gaps, bool has_succeeded);

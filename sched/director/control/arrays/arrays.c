@@ -17,6 +17,7 @@
 #include "sched/director/control/role/wall_clock.h"
 #include "sched/director/control/txn.h"
 #include "sched/director/model/attempt_state.h"
+#include "sched/job/output_verdict.h"
 #include "sched/job/records/state_key.h"
 
 /* Records deleted per batch: about 2 ms of work, and more than a full window of batches can end. */
@@ -24,7 +25,7 @@
 /* The specs in the three histories of elements take at most half of the state together. */
 #define STATE_PER_HISTORY 6u
 
-_Static_assert(JOB_SIZE_MAX + LINE_LENGTH_MAX + STEP_RESULTS_BASE_SIZE_MAX +
+_Static_assert(ELEMENT_SIZE_MAX + STEP_RESULTS_BASE_SIZE_MAX + PATTERN_SET_SIZE_MAX +
 			       PARALLEL_STEPS_SIZE_MAX + 2 * OUTPUT_TAIL_MAX + 4096 <=
 		       JOB_RECORD_MAX,
 	       "the largest element must fit a record");
