@@ -28,5 +28,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	buffer_fini(&entry.assignment);
 	buffer_fini(&entry.out_tail);
 	buffer_fini(&entry.err_tail);
+	owned_gaps_fini(&entry.gaps);
 	return 0;
 }
