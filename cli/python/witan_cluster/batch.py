@@ -151,6 +151,7 @@ class Task:
     payload: bytes
     is_map: bool
     losses: int = 0
+    shortages: int = 0
 
     def finish(self, failure: BaseException | None = None) -> None:
         result: Any = self.batch

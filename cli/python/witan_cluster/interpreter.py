@@ -124,3 +124,8 @@ class Interpreter:
                 self.job.cancel()
                 return True
         return bool(self.job.status()["end_cause"] == "worker_error")
+
+    def met_shortage(self) -> bool:
+        """Whether its worker has stopped the job for a shortage that the job did not cause alone."""
+        attempts = self.job._transport.get(f"{self.job._path}/attempts")["items"]
+        return any(attempt["cause"] == "shortage" for attempt in attempts)

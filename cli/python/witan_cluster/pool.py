@@ -20,11 +20,28 @@ PING_INTERVAL_S = 1.0  # keeps an idle session open
 FRESH_S = 0.05  # after a longer pause, an interpreter must answer a ping before it gets a call
 CALLBACK_WAIT_S = 0.05  # then the next call starts beside the callbacks, which may be waiting for it
 LOSSES_MAX = 3
+SHORTAGES_MAX = 20  # as for a job
+SHORTAGE_DELAY_MIN_S, SHORTAGE_DELAY_MAX_S = 2.0, 3600.0
+CANCEL_POLL_S = 0.1
 
 
 def empty_call(writer: calls.CallWriter) -> bytes:
     writer.add(())
     return runner.CALLS + writer.payload()
+
+
+def await_repeat(task: Task, met_shortage: bool) -> bool:
+    """Count the loss of its job, and return whether it may start again. After a shortage, that waits ever longer."""
+    if not met_shortage:
+        task.losses += 1
+        return task.losses <= LOSSES_MAX
+    task.shortages += 1
+    if task.shortages >= SHORTAGES_MAX:
+        return False
+    due = time.monotonic() + min(SHORTAGE_DELAY_MIN_S * 2 ** (task.shortages - 1), SHORTAGE_DELAY_MAX_S)
+    while time.monotonic() < due and not task.future.cancelled():
+        time.sleep(CANCEL_POLL_S)
+    return True
 
 
 class Pool:
@@ -36,7 +53,7 @@ class Pool:
         self._first_call = empty_call(writer)
         self.definitions = writer.definitions.values if initializer else []  # every interpreter has these
         self._ping = empty_call(calls.CallWriter(int, {}, None, self.definitions))
-        self._losses_max = LOSSES_MAX if repeats_lost else 0
+        self._repeats_lost = repeats_lost
         self.reset_threads()
 
     def reset_threads(self) -> None:
@@ -152,8 +169,7 @@ class Pool:
         status = interpreter.status
         if len(outcomes) < batch.sent_count:
             was_lost = interpreter.close()
-            if was_lost and task.losses < self._losses_max:
-                task.losses += 1
+            if was_lost and self._repeats_lost and await_repeat(task, interpreter.met_shortage()):
                 self.submit(task)
                 return
             status = interpreter.job.wait()
