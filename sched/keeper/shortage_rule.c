@@ -1,11 +1,14 @@
 /* The rule of shortage_rule.h. */
 #include "sched/keeper/shortage_rule.h"
 
+#include "core/base/minmax.h"
 #include "core/base/must.h"
 
 #define NO_JOB UINT32_MAX
 /* A job is stopped in place of the fastest grower only if it grows at least a quarter as fast. */
 #define SUBSTITUTE_DIVISOR 4u
+/* Up to this part of the total, what other programs hold is taken to be the worker's own need. */
+#define OVERHEAD_DIVISOR 8u
 
 struct totals {
 	uint64_t held, growth;
@@ -35,6 +38,12 @@ static struct totals add_up(const struct shortage_job *jobs, uint32_t count)
 	return totals;
 }
 
+bool shortage_honours(uint64_t reserved, uint64_t total, uint64_t held_by_others)
+{
+	return reserved != 0 &&
+	       reserved <= total - min_u64(held_by_others, total / OVERHEAD_DIVISOR);
+}
+
 bool shortage_is_from_job(const struct shortage *shortage, const struct shortage_job *jobs,
 			  uint32_t count, uint32_t index)
 {
@@ -56,13 +65,18 @@ static bool harms_others(const struct shortage *shortage, const struct shortage_
 	return shortage->harms_worker;
 }
 
+static bool is_repeatable_grower(const struct shortage_job *job, uint64_t min_growth)
+{
+	return !job->is_reserved && !job->runs_once && job->growth > min_growth;
+}
+
 static uint32_t find_fastest_repeatable(const struct shortage_job *jobs, uint32_t count,
 					uint64_t min_growth)
 {
 	uint32_t found = NO_JOB;
 
 	for (uint32_t i = 0; i < count; i++) {
-		if (jobs[i].is_reserved || jobs[i].runs_once || jobs[i].growth <= min_growth)
+		if (!is_repeatable_grower(&jobs[i], min_growth))
 			continue;
 		if (found == NO_JOB || jobs[i].growth > jobs[found].growth)
 			found = i;
@@ -120,4 +134,28 @@ struct shortage_decision shortage_decide(const struct shortage *shortage,
 	if ((has_neighbours && is_cheap_to_stop) || harms_others(shortage, jobs, count, chosen))
 		return (struct shortage_decision){SHORTAGE_REQUEUE, chosen};
 	return wait;
+}
+
+bool shortage_prefer_growers(const struct shortage *shortage, const struct shortage_job *jobs,
+			     uint32_t count, bool *is_preferred)
+{
+	const struct totals totals = add_up(jobs, count);
+	const bool is_from_jobs = explains(totals.growth, shortage->lost);
+
+	if (!is_from_jobs && totals.growth > shortage->lost / 3)
+		return false;
+	for (uint32_t i = 0; i < count; i++)
+		is_preferred[i] = false;
+	if (!is_from_jobs || totals.held < shortage->held_by_others)
+		return true;
+	const struct shortage_job *fastest = &jobs[totals.fastest];
+	const uint64_t min_growth = fastest->growth / SUBSTITUTE_DIVISOR;
+
+	if (totals.held - fastest->held < shortage->margin)
+		return true; /* there is no neighbour to protect */
+	for (uint32_t i = 0; i < count; i++)
+		is_preferred[i] = is_repeatable_grower(&jobs[i], min_growth);
+	if (find_fastest_repeatable(jobs, count, min_growth) == NO_JOB)
+		is_preferred[totals.fastest] = !fastest->is_reserved;
+	return true;
 }

@@ -6,7 +6,10 @@
  * The jobs explain a shortage if their growth is two thirds of the latest loss, and they hold no less
  * than other programs. One job does so alone if its growth is two thirds of that loss and of all jobs'
  * growth, and it has three fifths of all that is held. So a job that is not growing never fails, and
- * neither does one beside a job of its own size. */
+ * neither does one beside a job of its own size.
+ *
+ * With a smaller share, a leak cannot be told from a job that would fit once its neighbour has ended:
+ * up to the stop, both have done the same. So it is queued again, and fails once it has had more room. */
 #pragma once
 
 #include <stdbool.h>
@@ -35,6 +38,9 @@ struct shortage_decision {
 	uint32_t job; /* an index, unless the action is SHORTAGE_WAIT */
 };
 
+/* Whether a job's limit of `reserved` is a reservation. It is none if the worker, which has `total`, cannot
+ * provide it even without other jobs. */
+bool shortage_honours(uint64_t reserved, uint64_t total, uint64_t held_by_others);
 /* For a resource of which no more than the margin is free. */
 struct shortage_decision shortage_decide(const struct shortage *shortage,
 					 const struct shortage_job *jobs, uint32_t count);
@@ -42,3 +48,8 @@ struct shortage_decision shortage_decide(const struct shortage *shortage,
  * is otherwise queued again. */
 bool shortage_is_from_job(const struct shortage *shortage, const struct shortage_job *jobs,
 			  uint32_t count, uint32_t index);
+/* For memory that is falling, and may run out before the next decision. Sets `is_preferred[i]` for the
+ * growing jobs that the kernel is to kill before any other, and clears it for the rest. Returns false, and
+ * changes nothing, if the jobs' part in the loss is unclear. */
+bool shortage_prefer_growers(const struct shortage *shortage, const struct shortage_job *jobs,
+			     uint32_t count, bool *is_preferred);

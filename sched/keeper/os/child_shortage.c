@@ -1,8 +1,10 @@
 /* Applies shortage_rule.h when the worker's memory runs out, just before the kernel would act.
  *
  * Whenever the free memory has changed by a step, the keeper takes a mark: it notes that amount and
- * every job's memory. Loss and growth count from one of the last two marks. A job that grows too fast
- * for all this is the kernel's first choice if it has started beside a reservation (`yields_memory`). */
+ * every job's memory. Loss and growth count from one of the last two marks.
+ *
+ * Jobs can grow too fast for all this. So while they explain a loss, the growing ones are made the kernel's
+ * first choice, as is any job that has started beside a reservation (`yields_memory`). */
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -26,7 +28,7 @@
 #define STEP_DIVISOR    4u /* of the free memory; a step is at least the margin */
 #define RETRY_DIVISOR   8u /* of the margin; after such a loss, the keeper decides again */
 #define NEARLY_DIVISOR  4u
-#define OOM_SCORE_MAX   1000             /* in oom_score_adj, it stands for all memory */
+#define PREFERENCE_US   SECOND_US        /* a job that has not grown for so long is steady again */
 #define SHORT_JOB_US    UINT64_C(20000)  /* it can leave little, and should not pay for a check */
 #define RESCAN_US       (10 * SECOND_US) /* a cgroup's limit can change */
 
@@ -155,7 +157,6 @@ static void evidence_init(struct evidence *e, struct children *c, struct memory_
 		e->jobs[e->count++] = (struct shortage_job){
 			.held = held,
 			.growth = memory_subtract(held, child->marked_memory[mark]),
-			.is_reserved = child->memory_limit != 0,
 			.runs_once = child->runs_once};
 	}
 	/* The jobs' small changes do not explain a shortage that has come about otherwise. */
@@ -167,6 +168,9 @@ static void evidence_init(struct evidence *e, struct children *c, struct memory_
 		.margin = headroom.margin,
 		.held_by_others = memory_subtract(headroom.limit, headroom.bytes + e->held),
 		.harms_worker = c->memory.cgroups.kills_all};
+	for (uint32_t i = 0; i < e->count; i++)
+		e->jobs[i].is_reserved = shortage_honours(
+			e->children[i]->memory_limit, headroom.limit, e->shortage.held_by_others);
 }
 
 static void evidence_fini(struct evidence *e)
@@ -175,26 +179,13 @@ static void evidence_fini(struct evidence *e)
 	free(e->children);
 }
 
-/* As the kernel will compute it. Its own oom_score is too coarse for a pod on a large machine, and
- * includes the file pages that it reclaims first. */
-static uint64_t oom_badness(int32_t pid, uint64_t limit)
-{
-	char text[16];
-
-	procfs_read_text(pid, "oom_score_adj", text, sizeof(text));
-	const int64_t badness = (int64_t)process_memory_mapped(pid) +
-				strtoll(text, NULL, 10) * (int64_t)(limit / OOM_SCORE_MAX);
-
-	return badness > 0 ? (uint64_t)badness : 0;
-}
-
 /* The kernel would kill the largest process, or one that is nearly as large by now. Beside a job whose
  * memory is in files, that may be the keeper or the agent that has started it. */
 static void find_exposed(struct evidence *e, struct children *c, uint64_t limit)
 {
 	const uint32_t tree_count = children_list_trees(c);
-	const uint64_t of_worker =
-		max_u64(oom_badness(getpid(), limit), oom_badness(getppid(), limit));
+	const uint64_t of_worker = max_u64(process_oom_badness(getpid(), limit),
+					   process_oom_badness(getppid(), limit));
 	struct procfs_snapshot processes;
 	uint64_t worst = of_worker;
 
@@ -206,7 +197,7 @@ static void find_exposed(struct evidence *e, struct children *c, uint64_t limit)
 
 		if (child == NULL)
 			continue;
-		const uint64_t badness = oom_badness(processes.items[i].pid, limit);
+		const uint64_t badness = process_oom_badness(processes.items[i].pid, limit);
 
 		child->oom_badness = max_u64(child->oom_badness, badness);
 		worst = max_u64(worst, badness);
@@ -219,15 +210,124 @@ static void find_exposed(struct evidence *e, struct children *c, uint64_t limit)
 	e->shortage.harms_worker |= of_worker >= nearly_worst;
 }
 
+/* --- Steering the kernel --- */
+
+static void stop_job(struct children *c, struct child *child, bool fails, uint64_t now_us)
+{
+	child->is_short_of_memory = true;
+	child->oom_killed = fails;
+	c->memory.eviction_us = now_us;
+	c->memory.has_stopped_job = true;
+	if (!child->has_exited)
+		children_kill(c, child->tree.leader, SIGKILL);
+}
+
+/* In the job's own memory cgroup, or else in the one that it shares; possibly OOM_KILLS_UNKNOWN. */
+static uint64_t read_job_kills(struct children *c, const struct child *child)
+{
+	char cgroup[KEEPER_TEXT_MAX] = "";
+
+	if (!c->memory.slots_have_controller)
+		return memory_count_own_oom_kills(kill_counter_of(&c->memory, child)->cgroup);
+	(void)resource_limits_find_cgroup(&c->controllers, CONTROLLER_MEMORY, child->tree.cgroup,
+					  cgroup);
+	return memory_count_own_oom_kills(cgroup);
+}
+
+/* The kernel kills one process. A job whose score we have raised must not go on without that one, or a
+ * pipeline would succeed with part of its data. The victim is the largest process of such a job. Where
+ * jobs share a cgroup and those processes do not account for the kills, all such jobs are stopped. */
+static void stop_kernel_victims(struct children *c, uint64_t now_us)
+{
+	uint64_t most_kills = 0, victim_count = 0;
+	struct child *child;
+
+	if (c->memory.preferences_end_us == 0)
+		return;
+	LIST_FOREACH (child, &c->running, link) {
+		struct oom_preference *preference = &child->oom_preference;
+
+		preference->has_new_kill = preference->has_lost_largest = false;
+		if (!child_has_raised_score(child))
+			continue;
+		const uint64_t kills = read_job_kills(c, child);
+
+		if (kills == OOM_KILLS_UNKNOWN || kills <= preference->seen_kills)
+			continue;
+		most_kills = max_u64(most_kills, kills - preference->seen_kills);
+		preference->seen_kills = kills;
+		preference->has_new_kill = true;
+		preference->has_lost_largest = process_was_killed(preference->largest_pid);
+		victim_count += preference->has_lost_largest;
+	}
+	const bool stops_all = c->memory.slots_have_controller || victim_count < most_kills;
+
+	LIST_FOREACH (child, &c->running, link) {
+		const struct oom_preference *preference = &child->oom_preference;
+
+		if (preference->has_new_kill && (preference->has_lost_largest || stops_all) &&
+		    !child->was_killed && !child->is_short_of_memory)
+			stop_job(c, child, child->explains_shortage, now_us);
+	}
+}
+
+/* A job's score is raised only if a kill of one of its processes would be noticed. */
+static void prefer_job(struct children *c, struct child *child)
+{
+	struct oom_preference *preference = &child->oom_preference;
+
+	if (!child_has_raised_score(child))
+		preference->seen_kills = read_job_kills(c, child);
+	preference->is_wanted = preference->seen_kills != OOM_KILLS_UNKNOWN;
+}
+
+/* A job that is being stopped remains the best choice. */
+static void clear_preferences(struct children *c)
+{
+	struct child *child;
+
+	LIST_FOREACH (child, &c->running, link)
+		if (!child->is_short_of_memory)
+			child->oom_preference.is_wanted = false;
+}
+
+static void end_preferences(struct children *c)
+{
+	clear_preferences(c);
+	children_update_oom_scores(c);
+	c->memory.preferences_end_us = 0;
+}
+
+static void prefer_growers(struct children *c, const struct evidence *e, uint64_t now_us)
+{
+	bool *is_preferred = must_calloc(e->count + 1, sizeof(bool));
+	bool has_any = false;
+
+	if (shortage_prefer_growers(&e->shortage, e->jobs, e->count, is_preferred)) {
+		clear_preferences(c);
+		for (uint32_t i = 0; i < e->count; i++) {
+			if (is_preferred[i])
+				prefer_job(c, e->children[i]);
+			has_any |= is_preferred[i];
+		}
+		if (has_any)
+			c->memory.preferences_end_us = now_us + PREFERENCE_US;
+	}
+	free(is_preferred);
+}
+
 /* --- Marks and decisions --- */
 
 /* A job that the kernel has killed can no longer be measured, so the verdict is prepared while memory
  * is falling. Only what the jobs hold by then is taken to be theirs. */
-static void note_cause(struct children *c, struct memory_headroom headroom)
+static void note_cause(struct children *c, struct memory_headroom headroom, bool is_current,
+		       uint64_t now_us)
 {
 	struct evidence e;
 
 	evidence_init(&e, c, headroom);
+	if (is_current && e.shortage.lost > headroom.margin / 2)
+		prefer_growers(c, &e, now_us);
 	e.shortage.held_by_others += headroom.bytes;
 	for (uint32_t i = 0; i < e.count; i++) {
 		struct child *child = e.children[i];
@@ -241,23 +341,26 @@ static void note_cause(struct children *c, struct memory_headroom headroom)
 }
 
 /* Returns the headroom as of these measurements. */
-static struct memory_headroom measure_jobs(struct children *c, enum memory_walk walk)
+static struct memory_headroom measure_jobs(struct children *c, enum memory_walk walk,
+					   uint64_t now_us)
 {
 	struct memory_watch *watch = &c->memory;
-
-	(void)usage_sampler_refresh(c->sampler, walk, MEASURE_WAIT_US);
+	const bool is_current = usage_sampler_refresh(c->sampler, walk, MEASURE_WAIT_US);
 	const struct memory_headroom headroom = read_headroom(watch);
 
+	stop_kernel_victims(c, now_us); /* before their verdicts and processes are replaced */
 	if (headroom.bytes < watch->measured_free)
-		note_cause(c, headroom);
+		note_cause(c, headroom, is_current, now_us);
+	if (watch->preferences_end_us != 0)
+		children_update_oom_scores(c);
 	watch->measured_free = headroom.bytes;
 	return headroom;
 }
 
-static void take_mark(struct children *c, bool forgets_earlier)
+static void take_mark(struct children *c, bool forgets_earlier, uint64_t now_us)
 {
 	struct memory_watch *watch = &c->memory;
-	const struct memory_headroom headroom = measure_jobs(c, WALK_FOR_SHARED);
+	const struct memory_headroom headroom = measure_jobs(c, WALK_FOR_SHARED, now_us);
 	struct child *child;
 
 	watch->marked_free[MARK_EARLIER] = forgets_earlier ? 0 : watch->marked_free[MARK_LATEST];
@@ -276,14 +379,13 @@ static bool is_mark_due(const struct memory_watch *watch, struct memory_headroom
 	return headroom.bytes + step <= marked || headroom.bytes >= marked + step;
 }
 
-/* Returns whether it has stopped a job. */
-static bool apply_rule(struct children *c, enum memory_walk walk, uint64_t now_us)
+static void apply_rule(struct children *c, enum memory_walk walk, uint64_t now_us)
 {
-	const struct memory_headroom headroom = measure_jobs(c, walk);
+	const struct memory_headroom headroom = measure_jobs(c, walk, now_us);
 	struct evidence e;
 
-	if (headroom.bytes > headroom.margin)
-		return false;
+	if (headroom.bytes > headroom.margin || c->memory.has_stopped_job)
+		return;
 	evidence_init(&e, c, headroom);
 	find_exposed(&e, c, headroom.limit);
 	struct shortage_decision decision = shortage_decide(&e.shortage, e.jobs, e.count);
@@ -291,16 +393,9 @@ static bool apply_rule(struct children *c, enum memory_walk walk, uint64_t now_u
 	/* A full measurement may show that one job is the cause. */
 	if (decision.action == SHORTAGE_REQUEUE && walk != WALK_ALWAYS)
 		decision.action = SHORTAGE_WAIT;
-	if (decision.action != SHORTAGE_WAIT) {
-		struct child *child = e.children[decision.job];
-
-		child->is_short_of_memory = true;
-		child->oom_killed = decision.action == SHORTAGE_FAIL;
-		c->memory.eviction_us = now_us;
-		children_kill(c, child->tree.leader, SIGKILL);
-	}
+	if (decision.action != SHORTAGE_WAIT)
+		stop_job(c, e.children[decision.job], decision.action == SHORTAGE_FAIL, now_us);
 	evidence_fini(&e);
-	return decision.action != SHORTAGE_WAIT;
 }
 
 static void handle_headroom(struct children *c, struct memory_headroom headroom, uint64_t now_us)
@@ -312,15 +407,16 @@ static void handle_headroom(struct children *c, struct memory_headroom headroom,
 
 	if (watch->has_stopped_job) {
 		watch->has_stopped_job = false;
-		take_mark(c, true); /* one loss stops one job */
+		take_mark(c, true, now_us); /* one loss stops one job */
 	} else if (has_run_out &&
 		   (!watch->is_short || has_fallen || now_us >= watch->next_decision_us)) {
 		/* The slower measurement must not delay a decision that is clear without it. */
-		watch->has_stopped_job = apply_rule(c, WALK_FOR_SHARED, now_us) ||
-					 apply_rule(c, WALK_ALWAYS, now_us);
+		apply_rule(c, WALK_FOR_SHARED, now_us);
+		if (!watch->has_stopped_job)
+			apply_rule(c, WALK_ALWAYS, now_us);
 		watch->next_decision_us = now_us + INTERVAL_MAX_US;
 	} else if (!has_run_out && is_mark_due(watch, headroom)) {
-		take_mark(c, false);
+		take_mark(c, false, now_us);
 	}
 	watch->is_short = has_run_out && !watch->has_stopped_job;
 }
@@ -334,6 +430,9 @@ void children_check_shortage(struct children *c, uint64_t now_us)
 	find_cgroups(watch, now_us);
 	if (!watch->slots_have_controller)
 		count_inherited_kills(c, now_us);
+	stop_kernel_victims(c, now_us);
+	if (watch->preferences_end_us != 0 && now_us >= watch->preferences_end_us)
+		end_preferences(c);
 	const struct memory_headroom headroom = read_headroom(watch);
 	const uint64_t spare = memory_subtract(headroom.bytes, headroom.margin);
 
@@ -384,11 +483,15 @@ void child_find_memory_cause(struct children *c, struct child *child, int status
 	const bool has_kernel_limit = child->memory_limit != 0 &&
 				      (controllers_capabilities(&c->controllers) & EXEC_CAP_MEMORY);
 
+	child->has_exited = true;
+	if (child_has_raised_score(child))
+		stop_kernel_victims(c, now_us);
 	if (child->is_short_of_memory)
 		return;
 	if (has_kernel_limit && resource_limits_oom_killed(&c->controllers, cgroup)) {
-		child->oom_killed = resource_limits_reached_memory(&c->controllers, cgroup);
-		child->is_short_of_memory = !child->oom_killed;
+		child->is_short_of_memory =
+			!resource_limits_reached_memory(&c->controllers, cgroup);
+		child->oom_killed = !child->is_short_of_memory || child->explains_shortage;
 	} else if (!has_kernel_limit && !child->oom_killed &&
 		   was_killed_by_kernel(c, child, status, now_us)) {
 		child->oom_killed = child->explains_shortage;

@@ -35,6 +35,15 @@ enum command_end_state { COMMAND_END_AWAITED, COMMAND_END_FOUND, COMMAND_END_REP
 /* See child_shortage.c. */
 enum memory_mark { MARK_LATEST, MARK_EARLIER, MEMORY_MARK_COUNT };
 
+/* Makes a growing job the kernel's first choice. */
+struct oom_preference {
+	bool is_wanted;
+	int32_t largest_pid; /* of its processes with a raised score; 0: it has none */
+	uint64_t largest_size;
+	uint64_t seen_kills;                 /* in its memory cgroup, at the last check */
+	bool has_new_kill, has_lost_largest; /* at that check */
+};
+
 struct child {
 	struct process_tree tree; /* first, so that a process's mark is also its child */
 	LIST_ENTRY(child) link;
@@ -73,6 +82,7 @@ struct child {
 	bool has_limits;
 	bool has_reservation;                /* it counts in `reserving_count` */
 	bool was_killed;                     /* by the keeper */
+	bool has_exited;                     /* its leader has been reaped */
 	bool is_evicted;                     /* for filling a disk */
 	bool oom_killed, is_short_of_memory; /* as in EVENT_EXITED */
 	bool runs_once;                      /* see struct shortage_job */
@@ -81,6 +91,7 @@ struct child {
 	uint64_t oom_kill_us;                /* when to kill it for its memory; 0: not due */
 	uint64_t memory_limit;               /* bytes; 0: unlimited */
 	uint64_t marked_memory[MEMORY_MARK_COUNT];
+	struct oom_preference oom_preference;
 	uint64_t oom_badness; /* of its worst process, at the last decision */
 	int pending_signal;   /* for descendants outside its process group; 0: none */
 	bool has_orphans;     /* at the last find_orphans() */
@@ -108,8 +119,9 @@ struct memory_watch {
 	uint64_t marked_free[MEMORY_MARK_COUNT];
 	uint64_t measured_free; /* as the jobs were last measured */
 	uint64_t next_decision_us, eviction_us;
-	bool has_stopped_job; /* since the latest mark */
-	bool is_short;        /* and no job is being stopped for that */
+	uint64_t preferences_end_us; /* 0: no job has an oom_preference */
+	bool has_stopped_job;        /* since the latest mark */
+	bool is_short;               /* and no job is being stopped for that */
 	struct kill_counter keeper_kills, launcher_kills;
 };
 
@@ -204,6 +216,20 @@ uint64_t children_shortage_due_us(const struct children *c);
 void child_find_memory_cause(struct children *c, struct child *child, int status, uint64_t now_us);
 /* Shared memory that an ended job has left must not count for its slot's next job. */
 void child_retire_used_cgroup(const struct children *c, const struct child *child, uint64_t now_us);
+
+/* --- child_oom_score.c --- */
+
+/* As the kernel would compute it without an oom_preference. `limit` is that of the shortage. */
+uint64_t process_oom_badness(int32_t pid, uint64_t limit);
+/* Whether it has been sent SIGKILL, or is gone. */
+bool process_was_killed(int32_t pid);
+/* Apply each job's `oom_preference.is_wanted`. */
+void children_update_oom_scores(struct children *c);
+
+static inline bool child_has_raised_score(const struct child *child)
+{
+	return child->oom_preference.largest_pid != 0;
+}
 
 /* --- child_disk.c --- */
 

@@ -106,6 +106,64 @@ static void a_reservation_gets_its_room_from_a_job_without_one(void **state)
 	expect_stop(&s, SHORTAGE_REQUEUE, 1);
 }
 
+static void a_reservation_that_the_worker_cannot_honour_is_none(void **state)
+{
+	(void)state;
+	assert_false(shortage_honours(0, 400, 15));
+	assert_false(shortage_honours(1024, 400, 15));
+	assert_false(shortage_honours(400, 400, 15));
+	assert_true(shortage_honours(380, 400, 15));
+	assert_true(shortage_honours(300, 400, 200)); /* the other program may end */
+}
+
+/* Returns the preferred jobs as bits, or -1 if the earlier preferences stay. */
+static int preferred_jobs(const struct situation *s)
+{
+	bool is_preferred[JOBS_MAX];
+	int bits = 0;
+
+	if (!shortage_prefer_growers(&s->shortage, s->jobs, s->count, is_preferred))
+		return -1;
+	for (uint32_t i = 0; i < s->count; i++)
+		bits |= is_preferred[i] << i;
+	return bits;
+}
+
+static void the_kernel_is_to_take_a_repeatable_grower_before_a_steady_job(void **state)
+{
+	struct situation s = on_small_worker(60);
+
+	(void)state;
+	add_job(&s, 150, 1);
+	add_job(&s, 25, 25);
+	add_job(&s, 35, 35);
+	assert_int_equal(preferred_jobs(&s), 1 << 1 | 1 << 2);
+	s.jobs[2].runs_once = true;
+	assert_int_equal(preferred_jobs(&s), 1 << 1);
+	s.jobs[1].runs_once = true;
+	assert_int_equal(preferred_jobs(&s), 1 << 2);
+	s.jobs[2].is_reserved = true;
+	assert_int_equal(preferred_jobs(&s), 0);
+}
+
+static void the_kernel_chooses_freely_unless_jobs_endanger_a_neighbour(void **state)
+{
+	struct situation s = on_small_worker(60);
+
+	(void)state;
+	add_job(&s, 100, 60);
+	assert_int_equal(preferred_jobs(&s), 0);
+	add_job(&s, 60, 0);
+	assert_int_equal(preferred_jobs(&s), 1 << 0);
+	s.shortage.lost = 120;
+	assert_int_equal(preferred_jobs(&s), -1);
+	s.shortage.lost = 200;
+	assert_int_equal(preferred_jobs(&s), 0);
+	s.shortage.lost = 60;
+	s.shortage.held_by_others = 200;
+	assert_int_equal(preferred_jobs(&s), 0);
+}
+
 static struct situation random_situation(uint64_t seed)
 {
 	struct situation s = on_small_worker(0);
@@ -201,6 +259,9 @@ int main(void)
 			a_leak_fails_beside_a_small_job_and_is_requeued_beside_a_large_one),
 		cmocka_unit_test(of_several_growers_the_fastest_repeatable_is_requeued),
 		cmocka_unit_test(a_reservation_gets_its_room_from_a_job_without_one),
+		cmocka_unit_test(a_reservation_that_the_worker_cannot_honour_is_none),
+		cmocka_unit_test(the_kernel_is_to_take_a_repeatable_grower_before_a_steady_job),
+		cmocka_unit_test(the_kernel_chooses_freely_unless_jobs_endanger_a_neighbour),
 		cmocka_unit_test(a_job_fails_only_if_its_growth_alone_explains_harm_to_others),
 		cmocka_unit_test(jobs_never_take_the_worker_with_them),
 	};
