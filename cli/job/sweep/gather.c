@@ -253,7 +253,7 @@ static void record_origin(const struct gatherer *g, const struct job_detail *det
 {
 	const struct result_origin *origin = &g->directory->header.origin;
 	const uint64_t rerun_shared = shared_files_of_rerun(
-		&g->shared_files, job_detail_cell(detail, JOB_COLUMN_STARTED).number);
+		&g->shared_files, job_detail_cell(detail, JOB_COLUMN_ASSIGNED).number);
 
 	entry->origin.command = origin->command;
 	entry->origin.secrets = origin->secrets;

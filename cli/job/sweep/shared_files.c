@@ -55,12 +55,12 @@ void shared_files_save_rerun(struct id job, struct shared_files files, uint64_t 
 	shared_files_save(job, &files);
 }
 
-uint64_t shared_files_of_rerun(const struct shared_files *files, uint64_t started_us)
+uint64_t shared_files_of_rerun(const struct shared_files *files, uint64_t assigned_us)
 {
 	uint64_t shared = 0;
 
 	for (size_t i = 0; i < files->reruns.len; i += RERUN_SIZE)
-		if (get_u64(files->reruns.data + i) < started_us)
+		if (get_u64(files->reruns.data + i) < assigned_us)
 			shared = get_u64(files->reruns.data + i + sizeof(uint64_t));
 	return shared;
 }

@@ -25,8 +25,9 @@ bool shared_files_decode(struct bytes record, struct shared_files *out);
 void shared_files_save(struct id job, const struct shared_files *files);
 /* The result borrows from `storage`. It is zeroed if there is no record. */
 struct shared_files shared_files_load(struct id job, struct buffer *storage);
-/* Save them, and that what starts after `after_us`, by the cluster's clock, has the hash `shared`. */
+/* Save them, and that what is assigned after `after_us`, by the director's clock, has the hash `shared`. */
 void shared_files_save_rerun(struct id job, struct shared_files files, uint64_t after_us,
 			     uint64_t shared);
-/* The hash for a row that started at this time, or 0 if no rerun came before it. */
-uint64_t shared_files_of_rerun(const struct shared_files *files, uint64_t started_us);
+/* The hash for a row that was assigned at this time, or 0 if no rerun came before it. The time of its
+ * start will not do, because that is by the worker's clock. */
+uint64_t shared_files_of_rerun(const struct shared_files *files, uint64_t assigned_us);
