@@ -174,8 +174,9 @@ static int send_rerun(struct client *c, const struct job_rerun_request *request)
 }
 
 static int retry_with_upload(const struct command_line *line, struct client *c, struct id job,
-			     struct job_rerun_request request)
+			     struct job_rerun_request request, struct rerun_files *files)
 {
+	const bool rereads = option_is_set(line, "--reread");
 	AUTO_UPLOAD_ORIGIN origin = {0};
 	int code = file_options_read_origin(line, NULL, &origin);
 
@@ -189,8 +190,10 @@ static int retry_with_upload(const struct command_line *line, struct client *c, 
 			id_text(job).s, id_text(job).s);
 	if (isatty(STDERR_FILENO))
 		fail(EXIT_OK, "running again with the files in %s", origin.directory);
-	code = upload_paths(c, origin.directory, buffer_bytes(&origin.paths),
-			    option_is_set(line, "--reread"), &request.upload);
+	code = sweep_inputs_read_rerun(job, &origin, rereads, files);
+	if (code == EXIT_OK)
+		code = upload_paths(c, origin.directory, buffer_bytes(&origin.paths), rereads,
+				    &request.upload);
 	if (code == EXIT_OK)
 		code = send_rerun(c, &request);
 	if (code == EXIT_OK)
@@ -200,7 +203,7 @@ static int retry_with_upload(const struct command_line *line, struct client *c, 
 
 /* Without an upload, the job finds its files on the workers, as they are now. */
 static int retry(const struct command_line *line, struct client *c, const struct job_facts *job,
-		 const struct rerun_limits *limits)
+		 const struct rerun_limits *limits, struct rerun_files *files)
 {
 	struct job_rerun_request request = {
 		.limits = *limits, .discards_checkpoint = option_is_set(line, DISCARD_CHECKPOINT)};
@@ -217,12 +220,15 @@ static int retry(const struct command_line *line, struct client *c, const struct
 			    "repeat `witan run` with --results and --resume, or add --keep-files "
 			    "to use the stored ones",
 			    id.s);
-	const int code = job_sources_check_unchanged(job->id);
+	int code = job_sources_check_unchanged(job->id);
 
 	if (code != EXIT_OK)
 		return code;
 	if (job->has_upload && !keeps_files)
-		return retry_with_upload(line, c, job->id, request);
+		return retry_with_upload(line, c, job->id, request, files);
+	code = sweep_inputs_read_rerun(job->id, NULL, false, files);
+	if (code != EXIT_OK)
+		return code;
 	if (rerun_limits_any(limits))
 		return send_rerun(c, &request);
 	struct job_action_request action = {.action = JOB_ACTION_RETRY,
@@ -277,6 +283,7 @@ int job_rerun_run(struct command_context *ctx)
 {
 	struct job_facts job = {0};
 	struct rerun_limits limits = {0};
+	struct rerun_files files = {0};
 	int code = read_limits(ctx->line, &limits);
 
 	if (code == EXIT_OK)
@@ -286,10 +293,9 @@ int job_rerun_run(struct command_context *ctx)
 	if (code == EXIT_OK)
 		code = gather_check_job(ctx->line, ctx->client, id_text(job.id).s);
 	if (code == EXIT_OK)
-		code = retry(ctx->line, ctx->client, &job, &limits);
+		code = retry(ctx->line, ctx->client, &job, &limits, &files);
 	if (code != EXIT_OK)
 		return code;
-	sweep_inputs_record_rerun(job.id, job.ended_us,
-				  job.has_upload && !option_is_set(ctx->line, "--keep-files"));
+	shared_files_save_rerun(job.id, job.ended_us, files);
 	return wait_and_gather(ctx, &job);
 }

@@ -41,14 +41,19 @@ struct shared_files shared_files_load(struct id job, struct buffer *storage)
 	return (struct shared_files){0};
 }
 
-void shared_files_save_rerun(struct id job, struct shared_files files, uint64_t after_us,
-			     uint64_t shared)
+void shared_files_save_rerun(struct id job, uint64_t after_us, struct rerun_files found)
 {
+	AUTO_BUFFER storage = BUFFER_INIT(SHARED_FILES_RECORD_MAX);
 	AUTO_BUFFER reruns = BUFFER_INIT(SHARED_FILES_RECORD_MAX + RERUN_SIZE);
 	uint8_t rerun[RERUN_SIZE];
 
+	if (found.shared == 0)
+		return;
+	struct shared_files files = shared_files_load(job, &storage);
+
+	files.upload = found.upload;
 	put_u64(rerun, after_us);
-	put_u64(rerun + sizeof(uint64_t), shared);
+	put_u64(rerun + sizeof(uint64_t), found.shared);
 	buffer_must_append(&reruns, files.reruns);
 	buffer_must_append(&reruns, bytes_of(rerun, sizeof(rerun)));
 	files.reruns = buffer_bytes(&reruns);

@@ -19,15 +19,20 @@ struct shared_files {
 	struct bytes reruns;         /* see shared_files_save_rerun() */
 };
 
+/* What a `job rerun` has found. */
+struct rerun_files {
+	uint64_t upload; /* as in `shared_files` */
+	uint64_t shared; /* the hash of all; 0 if there is nothing to record */
+};
+
 /* The result borrows from `record`. */
 bool shared_files_decode(struct bytes record, struct shared_files *out);
 /* A failure is silent. `--resume` then asks about the rows that have run again. */
 void shared_files_save(struct id job, const struct shared_files *files);
 /* The result borrows from `storage`. It is zeroed if there is no record. */
 struct shared_files shared_files_load(struct id job, struct buffer *storage);
-/* Save them, and that what is assigned after `after_us`, by the director's clock, has the hash `shared`. */
-void shared_files_save_rerun(struct id job, struct shared_files files, uint64_t after_us,
-			     uint64_t shared);
+/* Record that what is assigned after `after_us`, by the director's clock, runs with these files. */
+void shared_files_save_rerun(struct id job, uint64_t after_us, struct rerun_files found);
 /* The hash for a row that was assigned at this time, or 0 if no rerun came before it. The time of its
  * start will not do, because that is by the worker's clock. */
 uint64_t shared_files_of_rerun(const struct shared_files *files, uint64_t assigned_us);

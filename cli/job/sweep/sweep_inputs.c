@@ -23,8 +23,10 @@
 #include "sched/proto/files/prepare_protocol.h"
 
 /* Files in place may add up to terabytes, so a larger one counts by its size and time. */
-#define IN_PLACE_READ_MAX (256u << 10)
-#define END_OF_PATH       bytes_of("", 1)
+#define IN_PLACE_READ_MAX    (256u << 10)
+#define END_OF_PATH          bytes_of("", 1)
+
+#define OTHER_HELPER_MESSAGE "witan-files is of another version"
 
 _Static_assert(DIGEST_UNREADABLE == ORIGIN_UNREADABLE, "a digest is used as it is");
 
@@ -297,7 +299,7 @@ static int add_uploads(const struct row_uploads *uploads, const struct line_file
 	if (code != EXIT_OK)
 		return code;
 	if (answer.len != (1 + row_count) * sizeof(uint64_t))
-		return fail(EXIT_ERROR, "witan-files is of another version");
+		return fail(EXIT_ERROR, OTHER_HELPER_MESSAGE);
 	if (uploads->shared.paths.len > 0)
 		out->shared_files.upload = get_u64(answer.data);
 	buffer_must_append(&out->own,
@@ -307,7 +309,8 @@ static int add_uploads(const struct row_uploads *uploads, const struct line_file
 
 /* --- All of them --- */
 
-#define NO_SHARED_FILES 1u
+#define NO_SHARED_FILES      1u
+#define UNKNOWN_SHARED_FILES 2u /* equals no hash, because those are odd */
 
 static uint64_t hash_shared(const struct shared_files *files)
 {
@@ -395,25 +398,37 @@ int sweep_inputs_add_stdin(const struct command_line *line, struct client *c, ui
 	return code;
 }
 
-static uint64_t digest_new_upload(struct id job, const char *unread_table)
+static int digest_new_upload(const struct upload_origin *upload, bool rereads,
+			     struct shared_files *files)
 {
-	AUTO_UPLOAD_ORIGIN origin = {.paths = BUFFER_INIT(FRAME_MAX)};
 	AUTO_BUFFER answer = BUFFER_INIT(SIZE_MAX);
+	const int code = ask_helper(upload, files->unread_table, rereads, BYTES(""), &answer);
 
-	if (!upload_origin_load(job, &origin) ||
-	    ask_helper(&origin, unread_table, false, BYTES(""), &answer) != EXIT_OK ||
-	    answer.len != sizeof(uint64_t))
-		return DIGEST_UNREADABLE;
-	return get_u64(answer.data);
+	if (code != EXIT_OK)
+		return code;
+	if (answer.len != sizeof(uint64_t))
+		return fail(EXIT_ERROR, OTHER_HELPER_MESSAGE);
+	files->upload = get_u64(answer.data);
+	return EXIT_OK;
 }
 
-void sweep_inputs_record_rerun(struct id job, uint64_t ended_us, bool has_new_upload)
+int sweep_inputs_read_rerun(struct id job, const struct upload_origin *upload, bool rereads,
+			    struct rerun_files *out)
 {
 	AUTO_BUFFER storage = BUFFER_INIT(SHARED_FILES_RECORD_MAX);
 	struct shared_files files = shared_files_load(job, &storage);
 
-	if (has_new_upload)
-		files.upload = digest_new_upload(job, files.unread_table);
-	if (has_new_upload || storage.len > 0)
-		shared_files_save_rerun(job, files, ended_us, hash_shared(&files));
+	*out = (struct rerun_files){0};
+	/* The job is no sweep, or was not submitted from here, so nothing tells what to hash. */
+	if (upload && files.upload == 0) {
+		out->shared = UNKNOWN_SHARED_FILES;
+		return EXIT_OK;
+	}
+	if (storage.len == 0)
+		return EXIT_OK;
+	const int code = upload ? digest_new_upload(upload, rereads, &files) : EXIT_OK;
+
+	if (code == EXIT_OK)
+		*out = (struct rerun_files){.upload = files.upload, .shared = hash_shared(&files)};
+	return code;
 }

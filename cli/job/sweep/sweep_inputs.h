@@ -2,6 +2,7 @@
  * Functions print their errors and return the exit code. */
 #pragma once
 
+#include "cli/job/files/upload_origin.h"
 #include "cli/job/submit/submission.h"
 #include "cli/job/sweep/result_origin.h"
 #include "cli/job/sweep/shared_files.h"
@@ -32,5 +33,7 @@ void sweep_inputs_fini(struct sweep_inputs *inputs);
 
 /* Mix standard input into the hash of the command. It can still be read afterwards. */
 int sweep_inputs_add_stdin(const struct command_line *line, struct client *c, uint64_t *command);
-/* After `job rerun` of a job that had ended at `ended_us`: record the hash of the files that it has now. */
-void sweep_inputs_record_rerun(struct id job, uint64_t ended_us, bool has_new_upload);
+/* Hash the files for a `job rerun`. `upload` is NULL if the stored one stays. Call it before the upload:
+ * a file that changes meanwhile must count as changed. Prints any error and returns the exit code. */
+int sweep_inputs_read_rerun(struct id job, const struct upload_origin *upload, bool rereads,
+			    struct rerun_files *out);
