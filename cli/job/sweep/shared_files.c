@@ -23,7 +23,7 @@ bool shared_files_decode(struct bytes record, struct shared_files *out)
 	       (paths.len == 0 || paths.data[paths.len - 1] == '\0');
 }
 
-void shared_files_save(struct id job, const struct shared_files *files)
+static void write_record(struct id job, const struct shared_files *files)
 {
 	AUTO_BUFFER record = BUFFER_INIT(SHARED_FILES_RECORD_MAX);
 
@@ -39,6 +39,14 @@ struct shared_files shared_files_load(struct id job, struct buffer *storage)
 	    shared_files_decode(buffer_bytes(storage), &files))
 		return files;
 	return (struct shared_files){0};
+}
+
+void shared_files_save(struct id job, const struct shared_files *files)
+{
+	AUTO_BUFFER earlier = BUFFER_INIT(SHARED_FILES_RECORD_MAX);
+
+	if (!job_notes_load(job, SUFFIX, &earlier))
+		write_record(job, files);
 }
 
 void shared_files_save_rerun(struct id job, uint64_t after_us, struct rerun_files found)
@@ -57,7 +65,7 @@ void shared_files_save_rerun(struct id job, uint64_t after_us, struct rerun_file
 	buffer_must_append(&reruns, files.reruns);
 	buffer_must_append(&reruns, bytes_of(rerun, sizeof(rerun)));
 	files.reruns = buffer_bytes(&reruns);
-	shared_files_save(job, &files);
+	write_record(job, &files);
 }
 
 uint64_t shared_files_of_rerun(const struct shared_files *files, uint64_t assigned_us)

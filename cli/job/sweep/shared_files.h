@@ -27,7 +27,8 @@ struct rerun_files {
 
 /* The result borrows from `record`. */
 bool shared_files_decode(struct bytes record, struct shared_files *out);
-/* A failure is silent. `--resume` then asks about the rows that have run again. */
+/* After a submission. A job that --key has found keeps its record. A failure is silent; `--resume` then
+ * asks about the rows that have run again. */
 void shared_files_save(struct id job, const struct shared_files *files);
 /* The result borrows from `storage`. It is zeroed if there is no record. */
 struct shared_files shared_files_load(struct id job, struct buffer *storage);
