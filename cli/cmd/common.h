@@ -26,8 +26,8 @@ struct command_context {
 	int config_code;
 	char config_error[CONFIG_ERROR_MAX];
 	struct id terminal; /* `run --pty`: the session of the job to submit */
-	struct input_key
-		*input_key; /* `run`: receives the key, if a session serves standard input */
+	/* `run`: receives the key, if a session serves standard input */
+	struct input_key *input_key;
 	char unsent_input_file
 		[PATH_MAX]; /* set by command_prepare_submission(); see cli/job/sweep/sweep_checks.h */
 };

@@ -23,8 +23,7 @@ typedef int client_caller(struct client *c, enum rpc_method method, struct id no
 			  struct bytes arguments, int timeout_ms, struct bytes *body);
 
 /* UPGRADE_FROM(0.6.0): a cluster below SCHEMA_STANDARD_INPUT gives the job empty input. If `input` is set,
- * this asks the director, and for such a cluster clears it and warns. A submission cannot find that out:
- * 0.6.0 refuses a job with `input` like any invalid one, and ignores the `input` of a service. Returns the
- * exit code, with the client's `error` set. Delete this. */
+ * this asks the director, and for such a cluster clears it and warns. Returns the exit code, with the
+ * client's `error` set. Delete this, `client_caller`, and the calls. */
 int standard_input_check_level(struct client *c, client_caller *call, bool is_service,
 			       struct job_stdin *input);

@@ -95,15 +95,46 @@ static struct bytes request_with_input(const struct submission *submission)
 	return ARGUMENTS(submit_request_encode, &job);
 }
 
-static int try_once(struct submission *submission, struct client *c, struct bytes *body)
+static int send_request(const struct submission *submission, struct client *c, struct bytes *body)
 {
-	const int code = standard_input_check_level(
-		c, client_try, submission->method == RPC_SERVICE_SUBMIT, &submission->input);
+	return client_try(c, submission->method, id_none, request_with_input(submission),
+			  SUBMIT_TIMEOUT_MS, body);
+}
+
+/* Send the request again, without its input, if the cluster's level is too low for that. Otherwise
+ * `refusal` stands, with the client's present error. */
+static int resend_if_level_is_low(struct submission *submission, struct client *c, int refusal,
+				  struct bytes *body)
+{
+	char error[sizeof(c->error)];
+
+	memcpy(error, c->error, sizeof(error));
+	const int code = standard_input_check_level(c, client_try, false, &submission->input);
 
 	if (code != EXIT_OK)
 		return code;
-	return client_try(c, submission->method, id_none, request_with_input(submission),
-			  SUBMIT_TIMEOUT_MS, body);
+	if (job_stdin_is_set(&submission->input))
+		return client_fail(c, refusal, error);
+	return send_request(submission, c, body);
+}
+
+/* UPGRADE_FROM(0.6.0): replace this with send_request(), and delete resend_if_level_is_low().
+ * Below the level, 0.6.0 refuses a job with input as invalid, and this release asks to try again. So only
+ * a refused job costs a request for the level. A service always does, because 0.6.0 ignores its input. */
+static int try_once(struct submission *submission, struct client *c, struct bytes *body)
+{
+	if (submission->method == RPC_SERVICE_SUBMIT) {
+		const int code =
+			standard_input_check_level(c, client_try, true, &submission->input);
+
+		return code == EXIT_OK ? send_request(submission, c, body) : code;
+	}
+	const int code = send_request(submission, c, body);
+	const bool is_refused = c->fd >= 0 && (code == EXIT_USAGE || code == EXIT_NO_DIRECTOR);
+
+	if (is_refused && job_stdin_is_set(&submission->input))
+		return resend_if_level_is_low(submission, c, code, body);
+	return code;
 }
 
 static int call_until_answered(struct submission *submission, struct client *c, struct bytes *body)

@@ -185,7 +185,8 @@ void rpc_handle_submit(struct director *d, const struct rpc_request *request,
 	rpc_submit_job(d, &submit, &origin);
 }
 
-/* Below the level, refuse with a final error, so that the client submits the job without its input. */
+/* Below the level, refuse with a final error, so that the client submits the job without its input.
+ * UPGRADE_FROM(0.6.0): always answer with success; see `checks_input`. */
 static void answer_input_check(struct director *d, const struct reply_target *reply)
 {
 	if (schema_upgrade_reached(d, SCHEMA_STANDARD_INPUT))
