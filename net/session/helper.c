@@ -18,6 +18,7 @@
 #include "net/session/command.h"
 #include "net/session/input_helper.h"
 #include "net/session/job_port.h"
+#include "sched/proto/exec/session_argv.h"
 
 /* The keeper may send SIGTERM to the job's first process this long before it signals us. */
 #define SIGTERM_DELAY_MS 300
@@ -180,7 +181,7 @@ int session_helper_main(int argc, char **argv)
 	h.spec.kind = (enum session_kind)numbers[ARGUMENT_KIND];
 	h.spec.port = (uint16_t)numbers[ARGUMENT_PORT];
 	close(SESSION_PROGRAM_FD);
-	prctl(PR_SET_NAME, "witan-session");
+	prctl(PR_SET_NAME, SESSION_HELPER_NAME);
 	sigfillset(&all);
 	sigprocmask(SIG_SETMASK, &all, NULL);
 	if (session_joins_attempt(&h.spec) && !join_job(&h, leader))

@@ -1,6 +1,7 @@
 /* Matches processes to jobs. */
 #include "sched/os/process_tree.h"
 
+#include <pthread.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -11,6 +12,16 @@
 #include "core/base/must.h"
 #include "core/os/fd.h"
 #include "sched/proto/exec/session_argv.h"
+
+#define MATCHES_MAX 1024u
+
+/* The orphans that have been matched by their environment, each at its pid modulo MATCHES_MAX. That read
+ * waits for the process's address space, which a hung file server can block, so it is not repeated. */
+static struct match {
+	int32_t pid, leader;
+	uint64_t start_ticks;
+} matches[MATCHES_MAX];
+static pthread_mutex_t matches_lock = PTHREAD_MUTEX_INITIALIZER;
 
 static const char *const marker_prefixes[MARKER_COUNT] = {
 	"WITAN_JOB=", "WITAN_STEP=", "WITAN_ATTEMPT="};
@@ -81,19 +92,41 @@ bool process_may_have_markers(int32_t pid)
 	return may_have;
 }
 
+/* Returns the leader of its tree, or 0. */
+static int32_t recall_match(const struct procfs_process *orphan)
+{
+	pthread_mutex_lock(&matches_lock);
+	const struct match match = matches[(uint32_t)orphan->pid % MATCHES_MAX];
+
+	pthread_mutex_unlock(&matches_lock);
+	return match.pid == orphan->pid && match.start_ticks == orphan->start_ticks ? match.leader
+										    : 0;
+}
+
+static void remember_match(const struct procfs_process *orphan, const struct process_tree *tree)
+{
+	pthread_mutex_lock(&matches_lock);
+	matches[(uint32_t)orphan->pid % MATCHES_MAX] =
+		(struct match){orphan->pid, tree->leader, orphan->start_ticks};
+	pthread_mutex_unlock(&matches_lock);
+}
+
 static struct process_tree *match_environment(struct process_tree *const *trees, uint32_t count,
-					      int32_t pid, bool *has_markers)
+					      const struct procfs_process *orphan,
+					      bool *has_markers)
 {
 	char *environment = must_malloc(JOB_TEXT_MAX);
 	struct process_tree *found = NULL;
 
-	const size_t len = procfs_read_environment(pid, environment, JOB_TEXT_MAX);
+	const size_t len = procfs_read_environment(orphan->pid, environment, JOB_TEXT_MAX);
 
 	*has_markers = contains_markers(environment, len);
 	for (uint32_t i = 0; *has_markers && found == NULL && i < count; i++)
 		if (markers_match(trees[i], environment, len))
 			found = trees[i];
 	free(environment);
+	if (found != NULL)
+		remember_match(orphan, found);
 	return found;
 }
 
@@ -114,6 +147,10 @@ static struct process_tree *match_session_helper(struct process_tree *const *tre
 {
 	char path[32], text[128];
 
+	/* Unlike the arguments, the name is read without waiting for the address space. */
+	procfs_read_text(pid, "comm", text, sizeof(text));
+	if (strcmp(text, SESSION_HELPER_NAME "\n") != 0)
+		return NULL;
 	snprintf(path, sizeof(path), "/proc/%d/cmdline", (int)pid);
 	const ssize_t len = read_file_start(path, text, sizeof(text));
 	const int32_t leader = len > 0 ? session_argv_leader(bytes_of(text, (size_t)len)) : 0;
@@ -127,14 +164,18 @@ static struct process_tree *match_session_helper(struct process_tree *const *tre
 struct process_tree *process_trees_match(struct process_tree *const *trees, uint32_t count,
 					 const struct procfs_process *orphan, bool *has_markers)
 {
-	*has_markers = false;
+	const int32_t known_leader = recall_match(orphan);
+
+	*has_markers = known_leader != 0;
 	for (uint32_t i = 0; i < count; i++)
-		if (orphan->session == trees[i]->leader)
+		if (trees[i]->leader == (known_leader != 0 ? known_leader : orphan->session))
 			return trees[i];
+	if (known_leader != 0)
+		return NULL;
 	struct process_tree *found = match_cgroup(trees, count, orphan->pid);
 
 	if (found == NULL)
-		found = match_environment(trees, count, orphan->pid, has_markers);
+		found = match_environment(trees, count, orphan, has_markers);
 	return found != NULL ? found : match_session_helper(trees, count, orphan->pid);
 }
 

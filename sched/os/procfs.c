@@ -96,6 +96,12 @@ void procfs_snapshot_add(struct procfs_snapshot *snapshot, int32_t pid)
 		snapshot->has_hidden = true;
 }
 
+void procfs_snapshot_append(struct procfs_snapshot *snapshot, const struct procfs_process *process)
+{
+	GROW(snapshot->items, snapshot->capacity, snapshot->count + 1, 4);
+	snapshot->items[snapshot->count++] = *process;
+}
+
 static int compare_pids(const void *a, const void *b)
 {
 	const struct procfs_process *left = a, *right = b;
@@ -274,21 +280,6 @@ uint64_t procfs_find_bytes(const char *text, const char *key)
 	const char *found = strstr(text, key);
 
 	return found == NULL ? 0 : strtoull(found + strlen(key), NULL, 10) << 10;
-}
-
-bool procfs_duplicate_memory(int32_t pid, uint64_t *bytes)
-{
-	char *text = procfs_read_protected(pid, "smaps_rollup");
-	const bool has_share = strstr(text, "\nPss_Anon:") != NULL;
-	const uint64_t whole =
-		procfs_find_bytes(text, "\nAnonymous:") + procfs_find_bytes(text, "\nSwap:");
-	const uint64_t share =
-		procfs_find_bytes(text, "\nPss_Anon:") + procfs_find_bytes(text, "\nSwapPss:");
-
-	free(text);
-	if (has_share)
-		*bytes = whole > share ? whole - share : 0;
-	return has_share;
 }
 
 static ssize_t read_environment(int32_t pid, char *out, size_t size)

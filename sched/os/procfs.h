@@ -38,6 +38,8 @@ void procfs_snapshot_init_adopted(struct procfs_snapshot *snapshot);
  * One whose parent or sibling exits meanwhile can be missed, so do not rely on this for signals. */
 void procfs_snapshot_add(struct procfs_snapshot *snapshot, int32_t pid);
 void procfs_snapshot_add_descendants(struct procfs_snapshot *snapshot);
+/* Copy a process of another snapshot. Keep their order. */
+void procfs_snapshot_append(struct procfs_snapshot *snapshot, const struct procfs_process *process);
 void procfs_snapshot_fini(struct procfs_snapshot *snapshot);
 /* False if the process does not exist. */
 bool procfs_read_process(int32_t pid, struct procfs_process *out);
@@ -57,9 +59,6 @@ void procfs_restore_reader(struct procfs_reader previous);
 char *procfs_read_protected(int32_t pid, const char *file);
 /* The size after `key`, such as "\nRss:", in bytes; 0 if there is none. */
 uint64_t procfs_find_bytes(const char *text, const char *key);
-/* The part of a process's anonymous memory that counts for others, if a shared page is divided among
- * its users. False if it is unreadable, or before Linux 5.3. May block. */
-bool procfs_duplicate_memory(int32_t pid, uint64_t *bytes);
 
 /* Read /proc/PID/`file` as a string, truncated to `size`; "" if it is unreadable. */
 void procfs_read_text(int32_t pid, const char *file, char *out, size_t size);

@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/epoll.h>
@@ -25,7 +26,6 @@
 #define PROBE_RETRY_US      UINT64_C(2000000)
 /* The launcher gives a start up after five seconds, and says so. */
 #define SOCKET_TIMEOUT_S 7
-#define METER_TIMEOUT_S  2
 /* Above the descriptors that a new child of the keeper copies (exec_child.c). */
 #define CONNECTION_FD_MIN 256
 
@@ -87,29 +87,20 @@ int launcher_client_dial(void)
 	return fd;
 }
 
-bool launcher_meter_read_duplicate(struct launcher_meter *meter, int32_t pid, uint64_t *bytes)
+/* Each connection has its own process in the launcher, so a scan that blocks delays no other. */
+bool launcher_client_scan_memory(struct launcher_request *request, struct launcher_reply *reply)
 {
-	const struct timeval timeout = {.tv_sec = METER_TIMEOUT_S};
-	struct launcher_request request = {.type = LAUNCHER_MEASURE_PROCESS, .pid = pid};
-	struct launcher_reply reply;
+	static atomic_int idle_fd = -1;
+	int fd = atomic_exchange(&idle_fd, -1);
 
-	if (clock_now_us() < meter->retry_us)
-		return false;
-	if (meter->fd < 0) {
-		meter->fd = launcher_client_dial();
-		(void)setsockopt(meter->fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof(timeout));
-	}
-	if (!launcher_send_request(meter->fd, &request, NULL) ||
-	    !launcher_receive_reply(meter->fd, &reply)) {
-		fd_close(meter->fd);
-		*meter = (struct launcher_meter){.fd = -1,
-						 .retry_us = clock_now_us() + PROBE_RETRY_US};
+	if (fd < 0)
+		fd = launcher_client_dial();
+	if (!launcher_send_request(fd, request, NULL) || !launcher_receive_reply(fd, reply)) {
+		fd_close(fd);
 		return false;
 	}
-	if (reply.type != LAUNCHER_READY)
-		return false;
-	*bytes = reply.duplicate_bytes;
-	return true;
+	fd_close(atomic_exchange(&idle_fd, fd));
+	return reply->type == LAUNCHER_READY;
 }
 
 static int open_connection(struct launcher_client *c)

@@ -58,11 +58,5 @@ void launcher_client_give_up_packer(struct launcher_client *c, uint64_t token);
 /* A blocking connection for a process other than the keeper, or -1. */
 int launcher_client_dial(void);
 
-/* A thread's own connection for measurements. It starts as {.fd = -1}, and its owner closes `fd`. */
-struct launcher_meter {
-	int fd;
-	uint64_t retry_us;
-};
-
-/* procfs_duplicate_memory(), for a process of a job that the launcher has started. Blocks. */
-bool launcher_meter_read_duplicate(struct launcher_meter *meter, int32_t pid, uint64_t *bytes);
+/* Send a SCAN_MEMORY, and wait for as long as that takes. Several threads may do so at once. */
+bool launcher_client_scan_memory(struct launcher_request *request, struct launcher_reply *reply);

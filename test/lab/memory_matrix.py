@@ -96,6 +96,17 @@ def check_culprits(pod: Pod, kind: str) -> None:
     pod.shell(f"rm -f {SHM}/*")
 
 
+def check_flood(pod: Pod, kind: str = "private") -> None:
+    """A job leaks faster than the keeper looks. It may run again, but neither the worker nor its neighbour ends."""
+    processes = f"{pod.folder}/pid {pod.folder}/data/keeper.sock.pid"
+    before = pod.shell(f"cat {processes}")
+    with pod.steady_neighbour(kind):
+        causes, row = pod.wait(pod.submit(f"{kind} flood {2 * POD_MIB}", "--on-lost=fail"))
+        assert causes in (["out_of_memory"], ["shortage"]), (kind, causes, row["reason"])
+    assert pod.shell(f"kill -0 $(cat {processes}) && cat {processes}") == before
+    pod.shell(f"rm -f {SHM}/*")
+
+
 def check_job_that_fits(pod: Pod) -> None:
     """It leaves less than the margin, beside a job that the kernel would not choose."""
     gate = f"{pod.folder}/gate-fits"

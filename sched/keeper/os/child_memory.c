@@ -34,19 +34,22 @@ static bool kernel_enforces_memory(const struct children *c)
 
 void child_start_sampling(struct children *c, struct child *child)
 {
-	struct memory_source source = {.started_wall_us = child->spawned_wall_us,
-				       .limit =
-					       kernel_enforces_memory(c) ? 0 : child->memory_limit};
+	struct memory_source source = {.limit = kernel_enforces_memory(c) ? 0 : child->memory_limit,
+				       .ownership.started_wall_us = child->spawned_wall_us,
+				       .supervisor = child->tree.supervisor,
+				       .attempt = child->attempt,
+				       .uid = child->uid};
+	struct file_ownership *own = &source.ownership;
 
 	if (child->memory_limit != 0 || c->memory.slots_have_controller)
 		(void)resource_limits_find_cgroup(&c->controllers, CONTROLLER_MEMORY,
 						  child->tree.cgroup, source.cgroup);
 	source.is_cgroup_v2 = c->controllers.v2_capabilities & EXEC_CAP_MEMORY;
-	snprintf(source.workdir, sizeof(source.workdir), "%s", child->private_workdir);
+	snprintf(own->workdir, sizeof(own->workdir), "%s", child->private_workdir);
 	if (child->tmpdir_key != 0 && child->tree.supervisor == 0) {
 		const char *out = child->output.paths[STREAM_OUT];
 
-		snprintf(source.tmpdir, sizeof(source.tmpdir), "%.*s/" TMPDIR_GUARD,
+		snprintf(own->tmpdir, sizeof(own->tmpdir), "%.*s/" TMPDIR_GUARD,
 			 (int)job_dirs_data_length(out), out, child->tmpdir_key);
 	}
 	child->probe = usage_sampler_add(c->sampler, &child->tree, &source);

@@ -7,11 +7,9 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "core/base/grow.h"
 #include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "core/os/clock.h"
-#include "core/os/fd.h"
 
 /* The time between samples is a fraction of the youngest job's age, within these bounds. */
 #define INTERVAL_MIN_US UINT64_C(100000)
@@ -22,17 +20,16 @@
 #define THREAD_STACK_SIZE (256u << 10)
 
 struct sample {
-	uint64_t memory, most_file_pages;
-	uint32_t orphan_count, orphan_capacity;
-	int32_t *orphans;
+	struct memory_sample memory;
+	struct procfs_snapshot orphans;
 };
 
 struct usage_probe {
 	struct process_tree tree; /* first, so that a process's mark is also its probe */
 	LIST_ENTRY(usage_probe) link;
 	uint64_t started_us;
-	struct memory_source source;
-	struct job_memory *memory; /* the thread's own; NULL until the first sample */
+	bool has_limit, is_cgroup_v2;
+	struct job_memory *memory; /* the thread's own */
 	bool in_use;               /* by the thread, which then frees it if it is removed */
 	bool removed;
 	uint64_t peak;
@@ -52,7 +49,6 @@ struct usage_sampler {
 	enum memory_walk requested_walk;
 	LIST_HEAD(, usage_probe) probes; /* youngest first */
 	uint32_t count;
-	struct launcher_meter launcher; /* the thread's own */
 };
 
 static uint64_t monotonic_us(void)
@@ -63,7 +59,7 @@ static uint64_t monotonic_us(void)
 static void free_probe(struct usage_probe *probe)
 {
 	job_memory_close(probe->memory);
-	free(probe->latest.orphans);
+	procfs_snapshot_fini(&probe->latest.orphans);
 	free(probe);
 }
 
@@ -75,43 +71,40 @@ static void note_orphans(const struct procfs_snapshot *processes)
 		const struct procfs_process *process = &processes->items[i];
 		struct usage_probe *probe = process->mark;
 
-		if (probe == NULL || process->parent != keeper ||
-		    process->session == probe->tree.leader)
-			continue;
-		struct sample *next = &probe->next;
-
-		GROW(next->orphans, next->orphan_capacity, next->orphan_count + 1, 16);
-		next->orphans[next->orphan_count++] = process->pid;
+		if (probe != NULL && process->parent == keeper &&
+		    process->session != probe->tree.leader)
+			procfs_snapshot_append(&probe->next.orphans, process);
 	}
 }
 
-static void sample_trees(struct launcher_meter *launcher, struct process_tree *const *trees,
-			 uint32_t count, enum memory_walk walk)
+/* Returns the CPU time that other threads and the launcher have spent on it. */
+static uint64_t sample_trees(struct process_tree *const *trees, uint32_t count,
+			     enum memory_walk walk)
 {
 	struct procfs_snapshot processes = {0};
 	bool needs_procfs = false;
+	uint64_t scan_cpu_us = 0;
 
 	for (uint32_t i = 0; i < count; i++) /* under cgroup v1, for the orphans */
-		needs_procfs |= !((struct usage_probe *)trees[i])->source.is_cgroup_v2;
+		needs_procfs |= !((struct usage_probe *)trees[i])->is_cgroup_v2;
 	if (needs_procfs)
 		process_trees_sample(trees, count, &processes);
 	for (uint32_t i = 0; i < count; i++) {
 		struct usage_probe *probe = (struct usage_probe *)trees[i];
 
-		if (probe->memory == NULL)
-			probe->memory = job_memory_open(
-				&probe->source, probe->tree.supervisor != 0 ? launcher : NULL);
 		probe->next = (struct sample){
 			.memory = job_memory_measure(probe->memory, &processes, probe, walk)};
-		probe->next.most_file_pages = job_memory_most_file_pages(probe->memory);
+		scan_cpu_us += probe->next.memory.scan_cpu_us;
 	}
 	note_orphans(&processes);
 	procfs_snapshot_fini(&processes);
+	return scan_cpu_us;
 }
 
-/* Called with the lock held, and releases it meanwhile. */
-static void sample_jobs(struct usage_sampler *s, enum memory_walk walk, uint64_t min_age_us)
+/* Called with the lock held, and releases it meanwhile. Returns the CPU time that it has cost. */
+static uint64_t sample_jobs(struct usage_sampler *s, enum memory_walk walk, uint64_t min_age_us)
 {
+	const uint64_t cpu_before_us = clock_read_us(CLOCK_THREAD_CPUTIME_ID);
 	struct process_tree **trees = must_calloc(s->count + 1, sizeof(struct process_tree *));
 	struct usage_probe *probe;
 	uint32_t count = 0;
@@ -119,25 +112,26 @@ static void sample_jobs(struct usage_sampler *s, enum memory_walk walk, uint64_t
 	s->busy_since_us = monotonic_us();
 	LIST_FOREACH (probe, &s->probes, link) {
 		probe->in_use = s->busy_since_us - probe->started_us >= min_age_us &&
-				(walk != WALK_NEAR_LIMIT || probe->source.limit != 0);
+				(walk != WALK_NEAR_LIMIT || probe->has_limit);
 		if (probe->in_use)
 			trees[count++] = &probe->tree;
 	}
 	pthread_mutex_unlock(&s->lock);
-	sample_trees(&s->launcher, trees, count, walk);
+	const uint64_t scan_cpu_us = sample_trees(trees, count, walk);
+
 	pthread_mutex_lock(&s->lock);
 	for (uint32_t i = 0; i < count; i++) {
 		probe = (struct usage_probe *)trees[i];
 		probe->in_use = false;
-		free(probe->latest.orphans);
+		procfs_snapshot_fini(&probe->latest.orphans);
 		probe->latest = probe->next;
-		if (probe->latest.memory > probe->peak)
-			probe->peak = probe->latest.memory;
+		probe->peak = max_u64(probe->peak, probe->latest.memory.bytes);
 		if (probe->removed)
 			free_probe(probe);
 	}
 	s->busy_since_us = 0;
 	free(trees);
+	return clock_read_us(CLOCK_THREAD_CPUTIME_ID) - cpu_before_us + scan_cpu_us;
 }
 
 /* Returns false once the time has come. */
@@ -154,14 +148,11 @@ static bool wait_until(struct usage_sampler *s, pthread_cond_t *condition, uint6
 /* Most jobs end before their first sample. */
 static void sample_regularly(struct usage_sampler *s)
 {
-	const uint64_t cpu_before_us = clock_read_us(CLOCK_THREAD_CPUTIME_ID);
-
-	sample_jobs(s, WALK_ALWAYS, INTERVAL_MIN_US / 2);
+	const uint64_t cpu_us = sample_jobs(s, WALK_ALWAYS, INTERVAL_MIN_US / 2);
 	const struct usage_probe *youngest = LIST_FIRST(&s->probes);
 	const uint64_t now_us = monotonic_us();
 
-	s->rested_us =
-		now_us + (clock_read_us(CLOCK_THREAD_CPUTIME_ID) - cpu_before_us) * REST_FACTOR;
+	s->rested_us = now_us + cpu_us * REST_FACTOR;
 	s->due_us = UINT64_MAX;
 	if (youngest != NULL) {
 		const uint64_t wanted_us = (now_us - youngest->started_us) / AGE_DIVISOR;
@@ -176,7 +167,7 @@ static void answer_requests(struct usage_sampler *s)
 	const enum memory_walk walk = s->requested_walk;
 
 	s->requested_walk = WALK_NEAR_LIMIT;
-	sample_jobs(s, walk, 0);
+	(void)sample_jobs(s, walk, 0);
 	s->answer_count = request_count;
 	pthread_cond_signal(&s->answer);
 }
@@ -207,7 +198,6 @@ struct usage_sampler *usage_sampler_open(void)
 	pthread_condattr_t attr;
 
 	LIST_INIT(&s->probes);
-	s->launcher.fd = -1;
 	s->due_us = UINT64_MAX;
 	pthread_mutex_init(&s->lock, NULL);
 	pthread_condattr_init(&attr);
@@ -227,7 +217,6 @@ void usage_sampler_close(struct usage_sampler *s)
 	pthread_mutex_unlock(&s->lock);
 	if (s->has_thread)
 		pthread_join(s->thread, NULL);
-	fd_close(s->launcher.fd);
 	pthread_cond_destroy(&s->wakeup);
 	pthread_cond_destroy(&s->answer);
 	pthread_mutex_destroy(&s->lock);
@@ -251,7 +240,9 @@ struct usage_probe *usage_sampler_add(struct usage_sampler *s, const struct proc
 	struct usage_probe *probe = must_calloc(1, sizeof(*probe));
 
 	probe->tree = *tree;
-	probe->source = *source;
+	probe->has_limit = source->limit != 0;
+	probe->is_cgroup_v2 = source->is_cgroup_v2;
+	probe->memory = job_memory_open(source);
 	probe->started_us = monotonic_us();
 	pthread_mutex_lock(&s->lock);
 	LIST_INSERT_HEAD(&s->probes, probe, link);
@@ -288,7 +279,7 @@ bool usage_sampler_refresh(struct usage_sampler *s, enum memory_walk walk, uint6
 uint64_t usage_sampler_memory(struct usage_sampler *s, const struct usage_probe *probe)
 {
 	pthread_mutex_lock(&s->lock);
-	const uint64_t bytes = probe->latest.memory;
+	const uint64_t bytes = probe->latest.memory.bytes;
 
 	pthread_mutex_unlock(&s->lock);
 	return bytes;
@@ -297,7 +288,7 @@ uint64_t usage_sampler_memory(struct usage_sampler *s, const struct usage_probe 
 uint64_t usage_sampler_most_file_pages(struct usage_sampler *s, const struct usage_probe *probe)
 {
 	pthread_mutex_lock(&s->lock);
-	const uint64_t bytes = probe->latest.most_file_pages;
+	const uint64_t bytes = probe->latest.memory.most_file_pages;
 
 	pthread_mutex_unlock(&s->lock);
 	return bytes;
@@ -324,9 +315,8 @@ int32_t usage_sampler_find_leader(struct usage_sampler *s, int32_t orphan)
 
 	pthread_mutex_lock(&s->lock);
 	LIST_FOREACH (probe, &s->probes, link) {
-		for (uint32_t i = 0; i < probe->latest.orphan_count; i++)
-			if (probe->latest.orphans[i] == orphan)
-				leader = probe->tree.leader;
+		if (procfs_find(&probe->latest.orphans, orphan) != NULL)
+			leader = probe->tree.leader;
 	}
 	pthread_mutex_unlock(&s->lock);
 	return leader;

@@ -1,9 +1,9 @@
 /* Measures the running jobs' memory (job_memory.h), and keeps their peaks.
  *
  * The kernel's own peaks are not enough: ru_maxrss is that of the largest single process, and it and
- * memory.peak include file pages. Reading /proc can block on a job's address space, so a thread does
- * the work. It samples young jobs often and old ones rarely, and limits its own CPU time. The keeper
- * asks for a further sample when it has something to decide. */
+ * memory.peak include file pages. A thread does the work. It samples young jobs often and old ones
+ * rarely, and limits its CPU time, including that of its scans. The keeper asks for a further sample when
+ * it has something to decide. */
 #pragma once
 
 #include <stdbool.h>
@@ -29,7 +29,7 @@ bool usage_sampler_refresh(struct usage_sampler *sampler, enum memory_walk walk,
 			   uint64_t timeout_us);
 /* The latest sample in bytes, or 0. */
 uint64_t usage_sampler_memory(struct usage_sampler *sampler, const struct usage_probe *probe);
-/* As job_memory_most_file_pages(). */
+/* As in struct memory_sample. */
 uint64_t usage_sampler_most_file_pages(struct usage_sampler *sampler,
 				       const struct usage_probe *probe);
 /* Release the probe, and return its highest sample in bytes, or 0. */

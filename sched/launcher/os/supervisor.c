@@ -6,6 +6,7 @@
 #include <signal.h>
 #include <sodium.h>
 #include <stdio.h>
+#include <sys/fsuid.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/signalfd.h>
@@ -22,6 +23,7 @@
 #include "sched/launcher/os/reboot.h"
 #include "sched/launcher/os/root_hooks.h"
 #include "sched/os/launcher_socket.h"
+#include "sched/os/memory_scan.h"
 #include "sched/os/process_tree.h"
 #include "sched/os/procfs.h"
 #include "sched/proto/exec/slurm_job.h"
@@ -30,7 +32,6 @@
 #define KILL_WAIT_US    UINT64_C(2000000)
 #define KILL_RETRY_MS   10
 #define FRAME_TIMEOUT_S 10 /* for the rest of a frame that has begun */
-#define ANCESTORS_MAX   1024u
 
 struct supervisor {
 	int fd, signal_fd;
@@ -253,26 +254,40 @@ static struct launcher_reply measure_job(struct supervisor *s,
 	return reply;
 }
 
-static bool descends_from_launcher(int32_t pid)
+static bool is_supervisor(int32_t pid)
 {
-	struct procfs_process process = {.parent = pid};
+	struct procfs_process process;
 
-	for (uint32_t depth = 0; depth < ANCESTORS_MAX && process.parent > 1; depth++) {
-		if (!procfs_read_process(process.parent, &process))
-			return false;
-		if (process.parent == getppid())
-			return process.parent > 1;
-	}
-	return false;
+	return procfs_read_process(pid, &process) && process.parent == getppid() &&
+	       process.parent > 1;
 }
 
-/* The keeper may not read the page tables of another user's process. */
-static struct launcher_reply measure_process(int32_t pid)
+/* The keeper may not inspect another user's processes. */
+static struct launcher_reply scan_memory(struct supervisor *s,
+					 const struct launcher_request *request)
 {
-	struct launcher_reply reply = {.type = LAUNCHER_READY};
+	const uint64_t cpu_before_us = clock_read_us(CLOCK_THREAD_CPUTIME_ID);
+	struct launcher_reply reply = {.type = LAUNCHER_READY, .scan = request->scan};
+	struct process_tree tree = {.supervisor = request->supervisor}, *trees = &tree;
+	struct file_ownership ownership = {.started_wall_us = request->started_wall_us};
+	struct procfs_snapshot all, processes;
 
-	if (!descends_from_launcher(pid) || !procfs_duplicate_memory(pid, &reply.duplicate_bytes))
-		reply.type = LAUNCHER_REFUSED;
+	if (!is_supervisor(request->supervisor))
+		return (struct launcher_reply){.type = LAUNCHER_REFUSED};
+	if (!job_starter_prepare(&s->starter, &reply))
+		return reply;
+	workdirs_name_private(&s->starter.workdirs, request->attempt, request->uid,
+			      request->supervisor, &ownership);
+	process_trees_sample(&trees, 1, &all);
+	memory_list_processes(&all, &tree, &processes);
+	/* Root follows no path in the job's directories. */
+	const uid_t previous = (uid_t)setfsuid(request->uid);
+
+	memory_scan(&processes, &ownership, &reply.scan);
+	setfsuid(previous);
+	procfs_snapshot_fini(&processes);
+	procfs_snapshot_fini(&all);
+	reply.cpu_us = clock_read_us(CLOCK_THREAD_CPUTIME_ID) - cpu_before_us;
 	return reply;
 }
 
@@ -302,8 +317,8 @@ static void handle_request(struct supervisor *s)
 		reply = job_start_packer(&s->starter, fds);
 	else if (request.type == LAUNCHER_MEASURE)
 		reply = measure_job(s, &request);
-	else if (request.type == LAUNCHER_MEASURE_PROCESS)
-		reply = measure_process(request.pid);
+	else if (request.type == LAUNCHER_SCAN_MEMORY)
+		reply = scan_memory(s, &request);
 	else if (request.type == LAUNCHER_REBOOT)
 		reply = reboot_run(&s->starter, request.order);
 	else

@@ -15,6 +15,7 @@
 #include "core/os/tree_usage.h"
 #include "sched/launcher/os/settings.h"
 #include "sched/os/job_user.h"
+#include "sched/os/tmpfs_files.h"
 #include "sched/proto/os_error.h"
 
 #define IMAGE_CACHE_NAME  "images"
@@ -60,6 +61,9 @@ void workdirs_end_job(struct workdirs *w);
 /* Add the directories of a running job, whichever process supervises it. */
 void workdirs_measure(const struct workdirs *w, struct attempt attempt, uid_t uid, pid_t supervisor,
 		      struct tree_usage *usage);
+/* Set the paths that such a job's private workdir and TMPDIR have, if it has them. */
+void workdirs_name_private(const struct workdirs *w, struct attempt attempt, uid_t uid,
+			   pid_t supervisor, struct file_ownership *out);
 /* For a disk that is low. */
 void workdirs_trim_image_caches(const struct workdirs *w);
 

@@ -7,6 +7,9 @@
 
 #include "sched/proto/exec/session_spec.h"
 
+/* The name that the helper gives its process. */
+#define SESSION_HELPER_NAME "witan-session"
+
 /* `leader` is the first process of the attempt to join, or 0. The result borrows the strings of
  * `command`; the caller frees it. */
 const char **session_argv(const struct session_spec *spec, int32_t leader,

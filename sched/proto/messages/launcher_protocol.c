@@ -22,7 +22,7 @@ CODEC(launch_order,
       FIELDS_IF_SET(FIELD_BOOL(numbers_gpus)));
 
 CODEC(launcher_request,
-      FIELD_ENUM(type, LAUNCHER_MEASURE_PROCESS + 1),
+      FIELD_ENUM(type, LAUNCHER_SCAN_MEMORY + 1),
       FIELD_U32(fd_mask),
       FIELD_ID(node),
       FIELD_BIN(order, KEEPER_FRAME_MAX),
@@ -32,7 +32,8 @@ CODEC(launcher_request,
       FIELDS_IF_SET(FIELD_BOOL(may_pack), FIELD_BOOL(yields_memory)),
       FIELDS_IF_SET(FIELD_ID(attempt.job), FIELD_U32(attempt.step), FIELD_U32(attempt.number),
 		    FIELD_I32(supervisor), FIELD_U32(uid), FIELD_IGNORED(0)),
-      FIELDS_IF_SET(FIELD_I32(pid)));
+      FIELDS_IF_SET(FIELD_BOOL(scan.walks), FIELD_U64(scan.file_bytes), FIELD_U64(scan.page_bytes),
+		    FIELD_U64(started_wall_us)));
 
 CODEC(launcher_reply,
       FIELD_ENUM(type, LAUNCHER_EXITED + 1),
@@ -51,7 +52,7 @@ CODEC(launcher_reply,
       FIELDS_IF_SET(FIELD_U64(used.bytes), FIELD_U64(used.inodes), FIELD_IGNORED(0), FIELD_IGNORED(0),
 		    FIELD_IGNORED(0), FIELD_IGNORED(0)),
       FIELDS_IF_SET(FIELD_U64(used.shared_bytes), FIELD_U64(used.uncertain_bytes)),
-      FIELDS_IF_SET(FIELD_U64(duplicate_bytes)));
+      FIELDS_IF_SET(FIELD_BOOL(scan.walks), FIELD_U64(scan.file_bytes), FIELD_U64(scan.page_bytes)));
 
 struct launcher_trust_text launcher_trust_text(const struct launcher_trust *trust)
 {

@@ -9,9 +9,10 @@
  *   START + a socket to reply on   ->   adds the helper of a session to the running job
  *   SIGNAL {force}                 ->
  *                                  <-   EXITED, once all the job's processes are gone
- *   PACK + descriptors             ->   after an EXITED with `awaits_packer`; answered like START
  *   MEASURE {attempt}              ->
  *                                  <-   READY {usage}
+ *   SCAN_MEMORY {attempt, scan}    ->
+ *                                  <-   READY {scan, cpu_us}, or REFUSED
  *   REBOOT {order}                 ->
  *                                  <-   READY, REFUSED or FAILED, once reboot_command has ended
  *
@@ -57,7 +58,7 @@ enum launcher_request_type {
 	LAUNCHER_EPILOG,
 	LAUNCHER_PACK,
 	LAUNCHER_MEASURE,
-	LAUNCHER_MEASURE_PROCESS,
+	LAUNCHER_SCAN_MEMORY,
 };
 
 enum launcher_reply_type {
@@ -79,6 +80,13 @@ enum launcher_fd {
 	LAUNCHER_FD_COUNT = LAUNCHER_FD_HELPER + 24,
 };
 
+/* What a scan of a job's memory updates (sched/os/memory_scan.h). */
+struct memory_figures {
+	bool walks;          /* if it is not set, a change of `file_bytes` sets it */
+	uint64_t file_bytes; /* the job's files in memory */
+	uint64_t page_bytes; /* from the last walk: its memory that is in none of those */
+};
+
 struct launcher_request {
 	enum launcher_request_type type;
 	uint32_t fd_mask;     /* a bit for each enum launcher_fd that is attached, in that order */
@@ -89,11 +97,12 @@ struct launcher_request {
 	bool warns_of_oom;    /* SIGNAL: SLURM_OUT_OF_MEMORY_SIGNAL instead, to the first process */
 	bool may_pack;        /* START: the keeper understands `awaits_packer` */
 	bool yields_memory;   /* START: as in struct spawn_request */
-	/* MEASURE. With `force`, the image caches make room too. */
+	/* MEASURE and SCAN_MEMORY. With `force`, MEASURE has the image caches make room too. */
 	struct attempt attempt;
 	int32_t supervisor;
 	uint32_t uid;
-	int32_t pid; /* MEASURE_PROCESS: one of a job */
+	struct memory_figures scan; /* SCAN_MEMORY */
+	uint64_t started_wall_us;   /* SCAN_MEMORY */
 };
 
 struct launcher_reply {
@@ -107,7 +116,7 @@ struct launcher_reply {
 	int32_t supervisor;    /* STARTED: the job's parent, which also adopts its orphans */
 	uint32_t uid;          /* STARTED */
 	int32_t status;        /* EXITED: as from waitpid */
-	uint64_t cpu_us;       /* EXITED: of all its processes */
+	uint64_t cpu_us;       /* EXITED: of all its processes. READY: of SCAN_MEMORY */
 	uint64_t max_rss;      /* EXITED: of the largest, in bytes */
 	bool reports_oom;      /* STARTED: the job and the launcher both know `warns_of_oom` */
 	bool awaits_packer;    /* EXITED: its result files are not saved, and PACK may follow */
@@ -115,8 +124,8 @@ struct launcher_reply {
 	char directory[UNPACKED_PATH_MAX];
 	struct {
 		uint64_t bytes, inodes, shared_bytes, uncertain_bytes;
-	} used;                   /* READY after MEASURE; see struct tree_usage */
-	uint64_t duplicate_bytes; /* READY after MEASURE_PROCESS; see procfs_duplicate_memory() */
+	} used;                     /* READY after MEASURE; see struct tree_usage */
+	struct memory_figures scan; /* READY after SCAN_MEMORY */
 };
 
 /* Decoded messages borrow from `body`. */

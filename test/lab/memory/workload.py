@@ -2,6 +2,7 @@
 
     workload.py KIND hold MIB GATE    holds that much, prints `ready`, and exits once the file GATE exists
     workload.py KIND leak MIB         goes on to take that much
+    workload.py KIND flood MIB        the same, as fast as it can
     workload.py KIND crowd POD        takes nearly all of that cgroup's memory, for a moment
 """
 import itertools
@@ -75,7 +76,6 @@ def copy_on_write() -> Steps:
             signal.pause()
         os.close(done_end)
         for _ in range(0, len(table), STEP):
-            time.sleep(2 * STEP_S)  # the keeper needs a walk of every process to see this growth
             os.write(order, b".")
             if not os.read(done, 1):
                 os.kill(os.getpid(), signal.SIGKILL)  # as the kernel has done to the child
@@ -149,7 +149,7 @@ def main(kind: str, action: str, argument: str, gate: str = "") -> None:
     for _ in itertools.islice(steps, int(argument) * MIB // STEP):
         time.sleep(STEP_S if action == "leak" else 0)
     print("ready", flush=True)
-    if action == "leak":
+    if action != "hold":
         time.sleep(10)
     while action == "hold" and not os.path.exists(gate):
         time.sleep(0.05)
