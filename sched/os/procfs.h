@@ -38,7 +38,7 @@ void procfs_snapshot_init_adopted(struct procfs_snapshot *snapshot);
  * One whose parent or sibling exits meanwhile can be missed, so do not rely on this for signals. */
 void procfs_snapshot_add(struct procfs_snapshot *snapshot, int32_t pid);
 void procfs_snapshot_add_descendants(struct procfs_snapshot *snapshot);
-/* Copy a process of another snapshot. Keep their order. */
+/* Add a copy. For procfs_find(), append in the order of the pids. */
 void procfs_snapshot_append(struct procfs_snapshot *snapshot, const struct procfs_process *process);
 void procfs_snapshot_fini(struct procfs_snapshot *snapshot);
 /* False if the process does not exist. */

@@ -249,7 +249,8 @@ static void list_cgroup(const char *cgroup, struct procfs_snapshot *processes)
 
 	(void)cgroup_read(cgroup, "cgroup.procs", pids, sizeof(pids));
 	for (char *end; (end = strchr(next, '\n')) != NULL; next = end + 1)
-		procfs_snapshot_add(processes, (int32_t)strtol(next, NULL, 10));
+		procfs_snapshot_append(processes, &(struct procfs_process){
+							  .pid = (int32_t)strtol(next, NULL, 10)});
 }
 
 struct memory_sample job_memory_measure(struct job_memory *m, const struct procfs_snapshot *all,

@@ -1,7 +1,7 @@
 """A FUSE file system that never answers a write, and a process whose address space waits for it.
 
     hung_mount.py serve FOLDER    mounts it until it is killed, and prints `mounted`
-    hung_mount.py block FOLDER    makes reads of its own smaps_rollup and environ block, as a job on a hung file server can
+    hung_mount.py block FOLDER    makes reads of its smaps_rollup and environ block, until the server ends
 """
 import ctypes
 import mmap
