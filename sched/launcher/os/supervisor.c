@@ -272,11 +272,9 @@ static struct launcher_reply scan_memory(struct supervisor *s,
 	struct file_ownership ownership = {.started_wall_us = request->started_wall_us};
 	struct procfs_snapshot all, processes;
 
-	if (!is_supervisor(request->supervisor))
+	if (!is_supervisor(request->supervisor) || !launcher_settings_refresh(&s->starter.settings))
 		return (struct launcher_reply){.type = LAUNCHER_REFUSED};
-	if (!job_starter_prepare(&s->starter, &reply))
-		return reply;
-	workdirs_name_private(&s->starter.workdirs, request->attempt, request->uid,
+	workdirs_name_private(s->starter.settings.directory, request->attempt, request->uid,
 			      request->supervisor, &ownership);
 	process_trees_sample(&trees, 1, &all);
 	memory_list_processes(&all, &tree, &processes);

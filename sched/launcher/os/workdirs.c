@@ -414,13 +414,12 @@ void workdirs_measure(const struct workdirs *w, struct attempt attempt, uid_t ui
 		unlinked_files_add(supervisor, work.st_dev, usage);
 }
 
-void workdirs_name_private(const struct workdirs *w, struct attempt attempt, uid_t uid,
-			   pid_t supervisor, struct file_ownership *out)
+void workdirs_name_private(const char *root, struct attempt attempt, uid_t uid, pid_t supervisor,
+			   struct file_ownership *out)
 {
-	snprintf(out->workdir, sizeof(out->workdir), "%s/work/%u/%s.%u.%u.%d", w->root,
-		 (unsigned)uid, id_text(attempt.job).s, attempt.step, attempt.number,
-		 (int)supervisor);
-	snprintf(out->tmpdir, sizeof(out->tmpdir), "%s/work/tmp.%d", w->root, (int)supervisor);
+	snprintf(out->workdir, sizeof(out->workdir), "%s/work/%u/%s.%u.%u.%d", root, (unsigned)uid,
+		 id_text(attempt.job).s, attempt.step, attempt.number, (int)supervisor);
+	snprintf(out->tmpdir, sizeof(out->tmpdir), "%s/work/tmp.%d", root, (int)supervisor);
 }
 
 _Noreturn void workdirs_become_cleaner(const struct workdirs *w)

@@ -62,8 +62,8 @@ void workdirs_end_job(struct workdirs *w);
 void workdirs_measure(const struct workdirs *w, struct attempt attempt, uid_t uid, pid_t supervisor,
 		      struct tree_usage *usage);
 /* Set the paths that such a job's private workdir and TMPDIR have, if it has them. */
-void workdirs_name_private(const struct workdirs *w, struct attempt attempt, uid_t uid,
-			   pid_t supervisor, struct file_ownership *out);
+void workdirs_name_private(const char *root, struct attempt attempt, uid_t uid, pid_t supervisor,
+			   struct file_ownership *out);
 /* For a disk that is low. */
 void workdirs_trim_image_caches(const struct workdirs *w);
 
