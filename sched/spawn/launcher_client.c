@@ -50,6 +50,9 @@ struct launcher_client {
 	struct reboot_message reboot_answer;
 };
 
+/* A connection that no scan is using, or -1. */
+static atomic_int idle_scan_fd = -1;
+
 static int set_events(const struct launcher_client *c, int operation, int fd, uint32_t events)
 {
 	return epoll_ctl(c->epoll_fd, operation, fd,
@@ -90,8 +93,7 @@ int launcher_client_dial(void)
 /* Each connection has its own process in the launcher, so a scan that blocks delays no other. */
 bool launcher_client_scan_memory(struct launcher_request *request, struct launcher_reply *reply)
 {
-	static atomic_int idle_fd = -1;
-	int fd = atomic_exchange(&idle_fd, -1);
+	int fd = atomic_exchange(&idle_scan_fd, -1);
 
 	if (fd < 0)
 		fd = launcher_client_dial();
@@ -99,7 +101,7 @@ bool launcher_client_scan_memory(struct launcher_request *request, struct launch
 		fd_close(fd);
 		return false;
 	}
-	fd_close(atomic_exchange(&idle_fd, fd));
+	fd_close(atomic_exchange(&idle_scan_fd, fd));
 	return reply->type == LAUNCHER_READY;
 }
 
@@ -123,6 +125,7 @@ static void close_idle_connections(struct launcher_client *c)
 {
 	while (c->idle_count > 0)
 		disconnect(c, c->idle_fds[--c->idle_count]);
+	fd_close(atomic_exchange(&idle_scan_fd, -1));
 }
 
 /* --- Probes --- */
