@@ -32,6 +32,7 @@
 #include "sched/director/control/queue/pinned_jobs.h"
 #include "sched/director/control/queue/reservations.h"
 #include "sched/director/control/queue/retry_waits.h"
+#include "sched/director/control/queue/shortage_waits.h"
 #include "sched/director/control/queue/wait_reason.h"
 #include "sched/director/control/results/checkpoints.h"
 #include "sched/director/control/results/inputs.h"
@@ -175,6 +176,7 @@ static const struct row {
 	{&share_records_module, TURN_SCHEDULING, 280},
 	{&stored_pauses_module, TURN_SCHEDULING, NO_RANK},
 	{&job_timers_module, TURN_SCHEDULING, 80},
+	{&shortage_waits_module, TURN_SCHEDULING, 85},
 	{&pinned_jobs_module, TURN_SCHEDULING, NO_RANK},
 	{&dependencies_module, TURN_SCHEDULING, NO_RANK},
 	{&inputs_module, TURN_SCHEDULING, NO_RANK},

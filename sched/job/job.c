@@ -435,9 +435,17 @@ bool job_has_start_delay(const struct job *job)
 	return job->failed_tries > 0 || waits_after_shortage(job);
 }
 
+bool job_waits_for_neighbours(const struct job *job)
+{
+	return waits_after_shortage(job) && job->shortages.lone_count == 0 &&
+	       !job_spec_is_gang(&job->spec);
+}
+
 uint64_t job_start_delay_us(const struct job *job)
 {
-	return waits_after_shortage(job) ? job_shortages_delay_us(job->shortages)
+	if (job_waits_for_neighbours(job))
+		return job_shortages_longest_delay_us(job->shortages);
+	return waits_after_shortage(job) ? job_shortages_least_delay_us(job->shortages)
 					 : job_retry_backoff_us(job);
 }
 
@@ -516,7 +524,7 @@ static void requeue_after_shortage(struct job *job, const char *reason)
 {
 	if (job->state == JOB_STOPPING)
 		unassign(job, JOB_STOPPED);
-	else if (job_shortages_delay_us(job->shortages) > 0 && !job->is_step_view)
+	else if (job_shortages_least_delay_us(job->shortages) > 0 && !job->is_step_view)
 		unassign(job, JOB_SCHEDULED);
 	else
 		unassign(job, JOB_QUEUED);

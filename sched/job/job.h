@@ -274,6 +274,8 @@ uint64_t job_retry_backoff_us(const struct job *job);
 /* Whether a scheduled job waits after a failed try or a shortage, and for how long. */
 bool job_has_start_delay(const struct job *job);
 uint64_t job_start_delay_us(const struct job *job);
+/* Whether that delay follows a shortage, and may end once a job beside the stopped attempt has ended. */
+bool job_waits_for_neighbours(const struct job *job);
 /* True unless a shared workdir or affinity ties a retry of the current step to its worker. */
 bool job_retry_may_move(const struct job *job);
 /* Where the last recorded attempt of the current step failed, or id_none if it did not. For a

@@ -17,4 +17,6 @@ struct job_shortages {
 bool job_shortages_allow_restart(struct job_shortages shortages);
 /* The first restarts beside other jobs only wait for a slot. All others wait ever longer, so that a job
  * outlasts a neighbour or another program that holds the room for long. */
-uint64_t job_shortages_delay_us(struct job_shortages shortages);
+uint64_t job_shortages_least_delay_us(struct job_shortages shortages);
+/* The delay if all jobs that ran beside it go on running, so that it would probably be stopped again. */
+uint64_t job_shortages_longest_delay_us(struct job_shortages shortages);

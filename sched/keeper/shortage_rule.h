@@ -9,7 +9,8 @@
  * neither does one beside a job of its own size.
  *
  * With a smaller share, a leak cannot be told from a job that would fit once its neighbour has ended:
- * up to the stop, both have done the same. So it is queued again, and fails once it has had more room. */
+ * up to the stop, both have done the same. So it is queued again, and is repeated only rarely while that
+ * neighbour runs (sched/job/shortages.h). */
 #pragma once
 
 #include <stdbool.h>

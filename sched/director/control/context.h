@@ -89,6 +89,7 @@ struct director {
 	struct scheduler_records_state *scheduler_records;
 	struct schema_upgrade_state *schema_upgrade;
 	struct share_records_state *share_records;
+	struct shortage_waits_state *shortage_waits;
 	struct slot_limits_state *slot_limits;
 	struct stamp_rewind_state *stamp_rewind;
 	struct stamps_state *stamps;

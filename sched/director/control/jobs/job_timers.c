@@ -23,7 +23,7 @@ static void job_timers_start(struct director *d)
 	d->job_timers->clock_offset_us = UINT64_MAX;
 }
 
-static void release_scheduled(struct director *d, struct job_entry *entry)
+void job_timers_release(struct director *d, struct job_entry *entry)
 {
 	struct job job;
 
@@ -62,7 +62,7 @@ static void check_clock_jump(struct director *d)
 		struct job_entry *entry = job_entry_from_timer(d->jobs.timers.nodes[i]);
 
 		if (retry_delay_is_inflated(d, entry)) {
-			release_scheduled(d, entry);
+			job_timers_release(d, entry);
 			i = d->jobs.timers.count + 1; /* the heap changed: start over */
 		}
 	}
@@ -76,7 +76,7 @@ static void job_timers_turn(struct director *d)
 	check_clock_jump(d);
 	while ((timer = timer_heap_first(&d->jobs.timers)) && timer->due_us <= d->wall_us &&
 	       txn_has_capacity(d))
-		release_scheduled(d, job_entry_from_timer(timer));
+		job_timers_release(d, job_entry_from_timer(timer));
 }
 
 static uint64_t job_timers_deadline_us(const struct director *d)

@@ -13,3 +13,5 @@ extern const struct director_module job_timers_module;
 
 /* Call when a job's record commits, to detect a clock jump while it was in flight. */
 void job_timers_job_committed(struct director *d, const struct job_entry *entry);
+/* Queue a scheduled job now. */
+void job_timers_release(struct director *d, struct job_entry *entry);

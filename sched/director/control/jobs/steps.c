@@ -6,6 +6,7 @@
 #include "sched/director/control/arrays/ungathered.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/queue/pinned_jobs.h"
+#include "sched/director/control/queue/shortage_waits.h"
 #include "sched/director/control/results/result_retention.h"
 #include "sched/director/control/role/failover.h"
 #include "sched/director/control/txn.h"
@@ -53,8 +54,10 @@ struct pending_batch *steps_finish_attempt(struct director *d, struct job_entry 
 	if (continues)
 		job->worker_boot = worker->boot;
 	/* Timers follow the wall clock; txn_stamp() can be ahead of it. */
-	if (job->state == JOB_SCHEDULED)
+	if (job->state == JOB_SCHEDULED) {
 		job->due_us = d->wall_us + job_start_delay_us(job);
+		shortage_waits_observe(d, entry, job);
+	}
 	struct pending_batch *batch = txn_stage_job(d, entry, job);
 	if (continues)
 		pending_batch_on_commit(batch,
