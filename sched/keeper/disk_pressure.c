@@ -21,6 +21,8 @@
 #define ROUTINE_MIN_US UINT64_C(250000)
 #define ROUTINE_MAX_US (60 * SECOND_US)
 #define IDLE_US        SECOND_US
+/* Jobs that write in bursts pause for less, and it is time enough to stop one and delete its files. */
+#define BURST_US SECOND_US
 
 static uint64_t excess(uint64_t a, uint64_t b)
 {
@@ -86,6 +88,7 @@ static void count_loss_from(struct disk_pressure *p, struct disk_level level)
 {
 	p->baseline_free = max_u64(level.free, p->level.free);
 	p->baseline_consumed = level.consumed;
+	p->baseline_us = p->measurement.began_us;
 	p->apparent_growth = 0;
 }
 
@@ -184,23 +187,34 @@ static void count_directories_once(struct measured_job *jobs, uint32_t count)
 	}
 }
 
-/* A job has stopped growing if it has taken far less than an equal share of the latest loss. */
+static bool is_one_of_several(uint64_t growth, uint64_t total_growth)
+{
+	return growth < total_growth - total_growth / 3;
+}
+
+/* A job has stopped growing if it has taken far less than an equal share of the latest loss. One of several
+ * growers may only be between two bursts. */
 static void write_off_if_stopped(struct disk_pressure *p, struct measured_job *job,
-				 uint32_t job_count)
+				 uint32_t job_count, uint64_t total_growth)
 {
 	struct job_holding *holding = job->holding;
 	const uint64_t earlier_free =
 		holding->is_measured ? holding->checked_free : p->previous_free;
 	const uint64_t lost = excess(earlier_free, p->measurement.level.free);
 	const uint64_t growth = growth_between(holding->checked_size, job->size);
+	const bool is_between_bursts = is_one_of_several(job->growth, total_growth) &&
+				       p->measurement.began_us < holding->grew_us + BURST_US;
 
 	if (growth < lost / job_count / NOISE_DIVISOR) {
 		/* A small write by others must not clear a job that pauses just before the disk is full. */
-		if (!has_room_to_judge(p, earlier_free) && lost < margin(p) / 2) {
+		if (is_between_bursts ||
+		    (!has_room_to_judge(p, earlier_free) && lost < margin(p) / 2)) {
 			holding->checked_free = earlier_free;
 			return;
 		}
 		write_off(p, job);
+	} else if (growth > 0) {
+		holding->grew_us = p->measurement.began_us;
 	}
 	holding->checked_size = job->size;
 	holding->checked_free = p->level.free;
@@ -243,6 +257,22 @@ static struct shortage_decision apply_rule(const struct disk_pressure *p,
 	return decision;
 }
 
+static uint64_t sum_growth(const struct measured_job *jobs, uint32_t count)
+{
+	uint64_t total = 0;
+
+	for (uint32_t i = 0; i < count; i++)
+		total += jobs[i].growth;
+	return total;
+}
+
+static bool runs_out_soon(const struct disk_pressure *p)
+{
+	const uint64_t elapsed_us = excess(p->measurement.began_us, p->baseline_us);
+
+	return p->level.free < loss(p) / max_u64(elapsed_us / BURST_US, 1);
+}
+
 static struct disk_verdict judge(struct disk_pressure *p, struct measured_job *jobs, uint32_t count)
 {
 	/* What is lost during a measurement may be missing from it. */
@@ -260,8 +290,15 @@ static struct disk_verdict judge(struct disk_pressure *p, struct measured_job *j
 	verdict.filler = eventual.job;
 	if (p->stage >= DISK_IS_CRITICAL)
 		verdict.action = apply_rule(p, jobs, count, p->stage == DISK_IS_EXHAUSTED).action;
+	if (eventual.action == SHORTAGE_REQUEUE && !jobs[eventual.job].runs_once &&
+	    runs_out_soon(p) &&
+	    is_one_of_several(jobs[eventual.job].growth, sum_growth(jobs, count)))
+		verdict.action = SHORTAGE_REQUEUE;
+	if (verdict.action == SHORTAGE_WAIT)
+		return verdict;
 	/* One loss stops one job. */
-	for (uint32_t i = 0; i < count && verdict.action != SHORTAGE_WAIT; i++)
+	p->baseline_us = p->measurement.began_us;
+	for (uint32_t i = 0; i < count; i++)
 		if (i != verdict.filler && jobs[i].holding != NULL)
 			write_off(p, &jobs[i]);
 	return verdict;
@@ -283,20 +320,22 @@ struct disk_verdict disk_pressure_end_measurement(struct disk_pressure *p,
 						  struct measured_job *jobs, uint32_t count,
 						  uint64_t now_us)
 {
-	uint64_t growth = 0, apparent_growth = 0;
+	uint64_t apparent_growth = 0;
 
 	for (uint32_t i = 0; i < count; i++)
 		if (jobs[i].holding != NULL)
 			record_job(&jobs[i]);
 	count_directories_once(jobs, count);
+	const uint64_t total_growth = sum_growth(jobs, count);
+
 	for (uint32_t i = 0; i < count; i++)
 		if (jobs[i].holding != NULL)
-			write_off_if_stopped(p, &jobs[i], count);
-	for (const struct measured_job *job = jobs; job < jobs + count; job++) {
-		growth += job->growth;
+			write_off_if_stopped(p, &jobs[i], count, total_growth);
+	for (const struct measured_job *job = jobs; job < jobs + count; job++)
 		apparent_growth += excess(job->size.apparent,
 					  job->holding ? job->holding->baseline.apparent : 0);
-	}
+	const uint64_t growth = sum_growth(jobs, count);
+
 	p->apparent_growth = max_u64(p->apparent_growth, apparent_growth);
 	const struct disk_verdict verdict = judge(p, jobs, count);
 	const bool is_baseline = can_be_baseline(p, growth, now_us);

@@ -6,7 +6,10 @@
  * had nothing then. Growth that exceeds the loss proves nothing.
  *
  * The baseline is the latest measurement at which the disk was not low, or was idle. Growth that has stopped
- * while the disk goes on filling counts as neither growth nor loss, so a job that only holds much is safe. */
+ * while the disk goes on filling counts as neither growth nor loss, so a job that only holds much is safe.
+ *
+ * Several jobs together can take the margin in one burst. So the fastest of them is queued again as soon as
+ * the rest of a low disk would last less than a second. A job fails only within the margin. */
 #pragma once
 
 #include "core/base/id.h"
@@ -38,7 +41,7 @@ struct disk_pressure {
 	enum disk_resource resource;
 	struct disk_level level;
 	enum disk_stage stage;
-	uint64_t baseline_free, baseline_consumed;
+	uint64_t baseline_free, baseline_consumed, baseline_us;
 	uint64_t apparent_growth; /* the most since the baseline, with what proves nothing */
 	struct {
 		uint64_t began_us, ended_us;
@@ -63,6 +66,7 @@ struct job_holding {
 	/* Its size, and what the disk had free, when it was last found to grow or to have stopped. */
 	struct job_size checked_size;
 	uint64_t checked_free;
+	uint64_t grew_us;                /* when it was last found to grow */
 	enum shortage_action due_action; /* for the caller */
 };
 

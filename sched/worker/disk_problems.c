@@ -57,15 +57,15 @@ static void list_filler(const struct disk_filler *filler, const char *setting, b
 	if (id_is_none(filler->job))
 		return;
 	if (filler->inodes > 0)
-		problem =
-			problem_add(list, PROBLEM_INODES_LOW, "",
-				    "job %.8s has created %" PRIu64
-				    " files on the disk of %s, and is killed if the inodes run out",
-				    id_text(filler->job).s, filler->inodes, setting);
+		problem = problem_add(
+			list, PROBLEM_INODES_LOW, "",
+			"job %.8s has created %" PRIu64
+			" files on the disk of %s, and is stopped if the inodes run out",
+			id_text(filler->job).s, filler->inodes, setting);
 	else
 		problem = problem_add(list, PROBLEM_DISK_LOW, "",
 				      "job %.8s holds %" PRIu64
-				      " MiB %s of %s, and is killed if that fills up",
+				      " MiB %s of %s, and is stopped if that fills up",
 				      id_text(filler->job).s, filler->bytes >> 20, place, setting);
 	snprintf(problem->remedy, sizeof(problem->remedy),
 		 "make room there, or see whose job it is: witan job show %.8s",

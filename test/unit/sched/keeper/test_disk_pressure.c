@@ -12,7 +12,7 @@
 #define MIB        (UINT64_C(1) << 20)
 #define TOTAL      (100000 * MIB)
 #define TICK_US    UINT64_C(10000)
-#define WORLD_JOBS 4u
+#define WORLD_JOBS 6u
 
 /* A disk, its jobs, and a keeper that measures them whenever that is due. */
 struct world {
@@ -223,6 +223,42 @@ static void one_loss_stops_one_job(void **state)
 	expect_actions(&w, SHORTAGE_WAIT, SHORTAGE_REQUEUE);
 }
 
+/* Every 200 ms each job writes 4 MiB, `spacing` ticks after the one before. The files of a stopped job go
+ * at its next turn. */
+static void write_in_bursts(struct world *w, uint32_t spacing)
+{
+	for (uint32_t burst = 0; burst < 25; burst++) {
+		for (uint32_t i = 0; i < WORLD_JOBS; i++) {
+			if (w->actions[i] != SHORTAGE_WAIT) {
+				w->level.free += w->jobs[i].size.exclusive;
+				w->jobs[i].size = (struct job_size){0};
+				continue;
+			}
+			assert_true(w->level.free >= 4 * MIB);
+			job_writes(w, i, 4);
+			for (uint32_t k = 0; k < spacing; k++)
+				tick(w);
+		}
+		for (uint32_t k = WORLD_JOBS * spacing; k < 20; k++)
+			tick(w);
+	}
+}
+
+static void jobs_that_write_in_bursts_are_queued_again_before_a_write_fails(void **state)
+{
+	struct world w;
+
+	(void)state;
+	for (uint64_t free_mib = 300; free_mib < 590; free_mib += 7) {
+		for (uint32_t spacing = 0; spacing <= 3; spacing++) {
+			begin(&w, free_mib, WORLD_JOBS);
+			write_in_bursts(&w, spacing);
+			for (uint32_t i = 0; i < WORLD_JOBS; i++)
+				assert_int_not_equal(w.actions[i], SHORTAGE_FAIL);
+		}
+	}
+}
+
 static void a_lone_job_may_take_more_than_one_with_neighbours(void **state)
 {
 	struct world w;
@@ -390,6 +426,7 @@ int main(void)
 		cmocka_unit_test(a_job_that_pauses_before_its_last_writes_fails),
 		cmocka_unit_test(a_small_job_beside_a_large_one_is_queued_again),
 		cmocka_unit_test(one_loss_stops_one_job),
+		cmocka_unit_test(jobs_that_write_in_bursts_are_queued_again_before_a_write_fails),
 		cmocka_unit_test(a_lone_job_may_take_more_than_one_with_neighbours),
 		cmocka_unit_test(growth_that_exceeds_the_loss_proves_nothing),
 		cmocka_unit_test(an_input_whose_cached_copy_is_evicted_has_not_grown),
