@@ -18,6 +18,8 @@ struct job_size {
 	bool never_preempts; /* it is a part of `witan exec` */
 	bool is_admin_exec;  /* see sched/director/placement/admin_exec.h */
 	bool is_per_node;    /* the amounts are for all tasks on one worker */
+	/* Only in a class: it is of an array, or has been stopped for a shortage. See slot_limit.h. */
+	bool may_crowd;
 	/* Only in the class of a queued gang, which needs the above for each of its tasks. */
 	uint32_t nodes, tasks_per_node;
 	struct job_layouts layouts; /* only of a whole job */

@@ -79,6 +79,8 @@ static int compare_classes(const void *a, const void *b)
 	if (order == 0)
 		order = job_size_compare(&x->size, &y->size);
 	if (order == 0)
+		order = compare_numbers(x->size.may_crowd, y->size.may_crowd);
+	if (order == 0)
 		order = id_cmp(x->failed_worker, y->failed_worker);
 	if (order == 0)
 		order = bytes_cmp(x->refusers, y->refusers);

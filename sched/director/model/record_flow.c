@@ -50,6 +50,11 @@ static struct job_origin origin_of_record(const struct job_index *index, const s
 	return (struct job_origin){array ? array->submitted_us : 0, true};
 }
 
+static bool may_crowd(const struct job *job)
+{
+	return job_is_array(job) || job_is_element(job) || job->shortages.count > 0;
+}
+
 struct job_flow *record_ref_flow(struct job_index *index, const struct job *job,
 				 struct bytes refusers)
 {
@@ -66,6 +71,7 @@ struct job_flow *record_ref_flow(struct job_index *index, const struct job *job,
 			       .priority = job->spec.priority};
 
 	key.size.duration_us = job_size_duration_us(&job->spec, job->step);
+	key.size.may_crowd = may_crowd(job);
 	const struct failure_streaks *streaks =
 		&owner_table_get(&index->fair_queue.owners, owner.key)->streaks;
 
@@ -112,7 +118,9 @@ bool record_has_other_flow(const struct job_entry *entry, const struct job *job)
 	if (entry->priority != job->spec.priority ||
 	    job_class->size.duration_us != job_size_duration_us(&job->spec, job->step))
 		return true;
-	return job->state == JOB_QUEUED &&
+	if (job->state != JOB_QUEUED)
+		return false;
+	return job_class->size.may_crowd != may_crowd(job) ||
 	       needs_result_room(job) !=
 		       ((job_class->required_capabilities & NEEDS_RESULT_ROOM) != 0);
 }

@@ -9,9 +9,13 @@ uint32_t slot_limit_needed(const struct slot_limit *limit, const char *owner_key
 {
 	if (!limit || size->never_preempts)
 		return 0;
+	if (size->preemptible) /* or it would return to the room that it has just had to make */
+		return MIN(tasks, limit->slots);
 	for (uint32_t i = 0; i < limit->owner_count; i++)
 		if (strcmp(limit->owners[i].key, owner_key) == 0)
-			return MIN(tasks, limit->slots);
+			return size->may_crowd || limit->owners[i].limits_all_jobs
+				       ? MIN(tasks, limit->slots)
+				       : 0;
 	return 0;
 }
 

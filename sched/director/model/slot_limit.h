@@ -1,8 +1,10 @@
 /* How many of a worker's slots the jobs that have crowded it may use.
  *
- * It applies to the owners whose jobs were stopped there for a shortage, but not to `witan exec`. Their
- * jobs share it with those that were running at the latest stop. Other owners' later jobs neither need
- * it nor use it. sched/director/control/workers/slot_limits.h sets it. */
+ * It applies to the owners whose jobs were stopped there for a shortage: to their stopped jobs and arrays, and
+ * to all their jobs once two separate ones have been stopped. It applies to all preemptible jobs, and never
+ * to `witan exec`. These jobs share it with those that were running at the latest stop, and no others
+ * need it or use it.
+ * sched/director/control/workers/slot_limits.h sets it. */
 #pragma once
 
 #include "core/base/id.h"
@@ -13,7 +15,9 @@
 
 struct limited_owner {
 	char key[OWNER_KEY_MAX + 1];
-	uint64_t stopped_us; /* when its last job was stopped there */
+	uint64_t stopped_us;  /* when its last job was stopped there */
+	struct id single_job; /* the last of those that is not of an array, or id_none */
+	bool limits_all_jobs;
 };
 
 struct slot_limit {

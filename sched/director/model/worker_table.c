@@ -599,7 +599,7 @@ static void describe_status(const struct worker_table *table, const struct worke
 		snprintf(out, WORKER_ENTRY_REASON_MAX, "%s", worker->shortage);
 	else if (status == WORKER_STATUS_CONNECTED && worker->slot_limit)
 		snprintf(out, WORKER_ENTRY_REASON_MAX,
-			 "after a shortage of memory or disk, the stopped jobs' owners get only %u "
+			 "after a shortage of memory or disk, some jobs get only %u "
 			 "of its %u slots",
 			 worker->slot_limit->slots, worker->slots);
 	else if (status != WORKER_STATUS_DISCONNECTED && worker->self_test_detail)

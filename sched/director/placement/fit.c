@@ -172,7 +172,7 @@ struct fit_text fit_reason(const struct worker_entry *worker, const struct job_s
 			 fit_too_small_reason(worker, size).s);
 	} else if (fit == FIT_CROWDED) {
 		snprintf(out.s, sizeof(out.s),
-			 "after a shortage of memory or disk, its owner gets only %u of %u slots",
+			 "after a shortage of memory or disk, such jobs get only %u of %u slots",
 			 worker->slot_limit->slots, worker->slots);
 	} else if (fit == FIT_GANG) {
 		snprintf(out.s, sizeof(out.s), "a multi-node job is ending there");

@@ -35,8 +35,7 @@ static bool needs_as_much(enum miss_kind kind, struct miss a, struct miss b)
 		return false;
 	if (large->size->is_admin_exec && !small->size->is_admin_exec)
 		return false; /* more workers take it */
-	if (small->has_slot_limit &&
-	    (large->submitter != small->submitter || large->size->never_preempts))
+	if (small->has_slot_limit && large->flow != small->flow)
 		return false; /* that limit may not apply to it */
 	if ((layout_is_open(large) || layout_is_open(small)) &&
 	    job_layouts_compare(&large->size->layouts, &small->size->layouts) != 0)

@@ -408,6 +408,10 @@ static void describe_job(struct director *d, const struct job_entry *entry, cons
 			 job->state == JOB_FAILED ? "failed" : "been aborted",
 			 job->state == JOB_FAILED ? ", " : "",
 			 job->state == JOB_FAILED ? job_shown_reason(job).s : "");
+	else if (job->state == JOB_SCHEDULED && job->end_reason == END_REASON_SHORTAGE)
+		snprintf(out, size,
+			 "it is queued again at %s, after stop %" PRIu32 " for a shortage (%s)",
+			 text_time(job->due_us).s, job->shortages.count, job->reason);
 	else if (job->state == JOB_STOPPED && strstr(job->reason, "stopped: ") == job->reason)
 		snprintf(out, size, "it is %s", job->reason);
 	else

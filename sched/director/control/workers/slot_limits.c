@@ -36,18 +36,33 @@ static void remove_owner(struct slot_limit *limit, uint32_t index)
 		(limit->owner_count - index) * sizeof(*limit->owners));
 }
 
-static void add_owner(struct slot_limit *limit, const char *key, uint64_t now_us)
+/* Moves the owner to the end, if it is listed already. */
+static struct limited_owner *add_owner(struct slot_limit *limit, const char *key, uint64_t now_us)
 {
-	for (uint32_t i = limit->owner_count; i-- > 0;)
-		if (strcmp(limit->owners[i].key, key) == 0 ||
-		    now_us >= limit->owners[i].stopped_us + WAIT_MAX_US)
+	struct limited_owner owner = {0};
+
+	for (uint32_t i = limit->owner_count; i-- > 0;) {
+		const bool is_same = strcmp(limit->owners[i].key, key) == 0;
+
+		if (is_same)
+			owner = limit->owners[i];
+		if (is_same || now_us >= limit->owners[i].stopped_us + WAIT_MAX_US)
 			remove_owner(limit, i);
+	}
 	if (limit->owner_count == LIMITED_OWNERS_MAX)
 		remove_owner(limit, 0);
-	struct limited_owner *owner = &limit->owners[limit->owner_count++];
+	snprintf(owner.key, sizeof(owner.key), "%s", key);
+	owner.stopped_us = now_us;
+	limit->owners[limit->owner_count] = owner;
+	return &limit->owners[limit->owner_count++];
+}
 
-	snprintf(owner->key, sizeof(owner->key), "%s", key);
-	owner->stopped_us = now_us;
+/* One job may be a leak, which says nothing about the owner's other jobs. */
+static void note_single_job(struct limited_owner *owner, struct id job)
+{
+	if (!id_is_none(owner->single_job) && !id_equal(owner->single_job, job))
+		owner->limits_all_jobs = true;
+	owner->single_job = job;
 }
 
 void slot_limits_observe_shortage(struct director *d, struct job_entry *entry)
@@ -68,7 +83,11 @@ void slot_limits_observe_shortage(struct director *d, struct job_entry *entry)
 		limit->doublings++;
 	limit->slots = neighbours;
 	limit->step = 1;
-	add_owner(limit, entry->flow->submitter->owner->key, d->now_us);
+	struct limited_owner *owner =
+		add_owner(limit, entry->flow->submitter->owner->key, d->now_us);
+
+	if (!array)
+		note_single_job(owner, entry->id);
 	for (const struct job_entry *job = worker_jobs_first(worker); job;
 	     job = worker_jobs_next(job))
 		limit->last_assigned_us = max_u64(limit->last_assigned_us, job->assigned_us);

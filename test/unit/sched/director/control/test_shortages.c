@@ -62,8 +62,8 @@ static void stopped_job_waits_for_a_neighbour_and_keeps_its_retries(void **state
 	stop_for_shortage(w, job);
 	advance(w, 5 * SECOND);
 	assert_int_equal(job->state, JOB_QUEUED);
-	assert_true(says(why(w, job),
-			 "after a shortage of memory or disk, its owner gets only 1 of 8"));
+	assert_true(
+		says(why(w, job), "after a shortage of memory or disk, such jobs get only 1 of 8"));
 	const struct job record = record_of(w, job->id);
 
 	assert_int_equal(record.failed_tries + record.losses.count, 0);
@@ -130,11 +130,22 @@ static void other_owners_get_the_remaining_slots(void **state)
 	assert_int_equal(job->state, JOB_QUEUED);
 }
 
-static void exec_of_the_same_owner_starts(void **state)
+static void one_stopped_job_does_not_delay_its_owners_other_jobs(void **state)
 {
 	struct world *w = world_with_workers(state, 1, SLOTS);
 	const struct job_entry *job = crowd_worker(w, false);
 
+	assert_int_equal(SUBMIT(ALICE, .name = "short")->state, JOB_EXECUTING);
+	assert_int_equal(job->state, JOB_QUEUED);
+}
+
+static void two_stopped_jobs_delay_all_of_their_owners_but_exec(void **state)
+{
+	struct world *w = world_with_workers(state, 1, SLOTS);
+	const struct job_entry *job = crowd_worker(w, false);
+
+	stop_for_shortage(w, SUBMIT(ALICE, .name = "second"));
+	assert_int_equal(SUBMIT(ALICE, .name = "third")->state, JOB_QUEUED);
 	assert_int_equal(SUBMIT(ALICE, .is_exec = true)->state, JOB_EXECUTING);
 	assert_int_equal(job->state, JOB_QUEUED);
 }
@@ -252,6 +263,7 @@ static void lone_job_waits_at_once_and_costs_no_slots(void **state)
 	stop_for_shortage(w, job);
 	advance(w, 5 * SECOND);
 	assert_int_equal(job->state, JOB_SCHEDULED);
+	assert_true(says(why(w, job), "after stop 1 for a shortage (stopped: its worker ran out"));
 	assert_null(first_worker(w)->slot_limit);
 }
 
@@ -349,7 +361,8 @@ int main(void)
 		trace_test(stopped_job_waits_for_a_neighbour_and_keeps_its_retries),
 		trace_test(slots_return_in_time),
 		trace_test(other_owners_get_the_remaining_slots),
-		trace_test(exec_of_the_same_owner_starts),
+		trace_test(one_stopped_job_does_not_delay_its_owners_other_jobs),
+		trace_test(two_stopped_jobs_delay_all_of_their_owners_but_exec),
 		trace_test(later_jobs_of_others_do_not_keep_the_stopped_job_out),
 		trace_test(stopped_job_preempts_the_neighbour_that_has_its_room),
 		trace_test(two_owners_that_crowd_a_worker_share_one_limit),
