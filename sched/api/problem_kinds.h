@@ -78,7 +78,8 @@
 	  "delete files on that disk; `du --inodes -x` finds them") \
 	X(PROBLEM_MEMORY_FULL, "memory-full", NODE, WARNING, \
 	  "its memory has run out, so it starts no more jobs", \
-	  "find what uses the memory there; give large jobs --memory") \
+	  "find what uses the memory there, such as files left in /dev/shm; " \
+	  "give large jobs --memory") \
 	X(PROBLEM_STORE_RESERVE, "store-reserve", NODE, ERROR, \
 	  "its replica stops once the reserved log space is used up", \
 	  "free some space on the disk of its data directory now") \
