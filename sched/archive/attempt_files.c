@@ -155,12 +155,21 @@ static bool compare_upload(struct submitted_files *files, struct bytes patterns,
 	return files->tree != NULL;
 }
 
+/* An input that a pattern names is saved in any case, but must not replace an earlier attempt's file. */
+static bool must_compare_inputs(const struct files_plan *plan, struct bytes patterns)
+{
+	for (struct bytes rest = patterns; plan->checkpoint && rest.len > 0;)
+		if (job_inputs_named_by(bytes_split(rest, '\n', &rest)))
+			return true;
+	return job_inputs_may_match(patterns);
+}
+
 static bool compare_files(struct submitted_files *files, struct bytes patterns,
 			  struct uploaded_files *out)
 {
 	bool ok = !files->has_upload || compare_upload(files, patterns, out);
 
-	if (ok && files->plan->inputs && job_inputs_may_match(patterns))
+	if (ok && files->plan->inputs && must_compare_inputs(files->plan, patterns))
 		ok = inputs_compare(FILES_BUNDLE_FD, files->plan->inputs, patterns, out);
 	return ok;
 }

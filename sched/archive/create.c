@@ -39,6 +39,7 @@ struct creator {
 	const int *linked_fd;  /* if set, the current file is read from it, and not from its path */
 	const char *filter;    /* a download pattern that names must match, or NULL */
 	bool names_inputs;     /* the current pattern asks for them */
+	bool skips_inputs;     /* unless they have changed, even if a pattern asks for them */
 	struct bytes excluded; /* download patterns that names must not match */
 	struct name_set *written; /* if set, it gets the files' names instead of the archive */
 	struct name_set earlier;  /* what has been copied from earlier attempts */
@@ -161,6 +162,8 @@ static bool visit(struct creator *c, const FTSENT *file, const char *name)
 	if (c->written) {
 		/* A directory alone replaces nothing, because it may have come with the upload. */
 		if (kind != FTS_F && kind != FTS_SL && kind != FTS_SLNONE)
+			return true;
+		if (uploaded_files_is_unwritten(c->uploaded, name))
 			return true;
 		return !is_wanted_result(c, file, name) || name_set_add(c->written, name, false);
 	}
@@ -479,7 +482,7 @@ static bool add_matches(struct creator *c, struct bytes pattern)
 	c->out.pattern = whole;
 	c->out.has_refused_pattern = false;
 	c->filter = recursive ? whole : NULL;
-	c->names_inputs = job_inputs_named_by(pattern);
+	c->names_inputs = !c->skips_inputs && job_inputs_named_by(pattern);
 	globbing = c;
 	bool ok = glob(text, GLOB_NOCHECK | GLOB_ALTDIRFUNC, NULL, &found) == 0 ||
 		  read_failed(c, text, ENOMEM);
@@ -558,7 +561,7 @@ bool create_results(struct results_writer *writer, const struct result_sources *
 	struct creator c;
 
 	*out = (struct results_summary){0};
-	output_check_init(&check, sources->required, sources->evidence);
+	output_check_init(&check, sources->required, sources->evidence, sources->uploaded);
 	creator_init(&c, (struct tar_writer){.write = results_writer_append,
 					     .context = writer,
 					     .on_entry = add_to_check,
@@ -568,7 +571,6 @@ bool create_results(struct results_writer *writer, const struct result_sources *
 	if (ok) {
 		out->changed_size = c.out.archive.position;
 		c.adds_unchanged = true;
-		check.is_at_unchanged = true;
 		ok = c.uploaded->count == 0 || add_results(&c, sources->patterns);
 	}
 	output_check_report(&check);
@@ -590,6 +592,7 @@ bool create_changed_results(struct results_writer *writer, const struct result_s
 
 	creator_init(&c, (struct tar_writer){.write = results_writer_append, .context = writer});
 	c.excluded = excluded;
+	c.skips_inputs = true;
 	const bool ok = add_changed_results(&c, sources);
 
 	return creator_finish(&c, ok) && !c.out.incomplete;

@@ -6,9 +6,9 @@
 #include "sched/archive/rewrites.h"
 
 void output_check_init(struct output_check *check, struct bytes required,
-		       struct write_evidence evidence)
+		       struct write_evidence evidence, const struct uploaded_files *uploaded)
 {
-	*check = (struct output_check){.evidence = evidence};
+	*check = (struct output_check){.evidence = evidence, .uploaded = uploaded};
 	unmatched_patterns_init(&check->missing, required);
 	unmatched_patterns_init(&check->unwritten, required);
 }
@@ -22,9 +22,10 @@ void output_check_fini(struct output_check *check)
 static enum file_age judge_entry(const struct output_check *check, const struct tar_entry *entry)
 {
 	const struct write_evidence *evidence = &check->evidence;
-	const bool is_changed_file = entry->kind != TAR_DIRECTORY && !check->is_at_unchanged;
+	const bool is_changed =
+		entry->is_earlier || !uploaded_files_is_unwritten(check->uploaded, entry->name);
 
-	if (evidence->counts_changed_files && is_changed_file)
+	if (evidence->counts_changed_files && entry->kind != TAR_DIRECTORY && is_changed)
 		return FILE_WRITTEN;
 	return evidence->missed_command ? FILE_OLD
 					: rewrites_judge(evidence->rewrites, entry->name);

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "sched/archive/unmatched_patterns.h"
+#include "sched/archive/uploaded.h"
 #include "sched/proto/files/tar_header.h"
 
 /* How to tell the job's files from those that were there before it. */
@@ -10,20 +11,20 @@ struct write_evidence {
 	const struct rewrites *rewrites; /* NULL if the job's directory began empty */
 	bool missed_command;             /* this process has not seen the directory before it */
 	/* For the work of a command that `rewrites` has not seen: a file counts unless it is as it was
-	 * uploaded. */
+	 * uploaded, apart from its mode. */
 	bool counts_changed_files;
 };
 
 struct output_check {
 	struct write_evidence evidence;
+	const struct uploaded_files *uploaded;
 	struct unmatched_patterns missing, unwritten;
-	bool is_at_unchanged; /* the entries from now on are as they were uploaded */
 	/* A file that is FILE_UNDECIDED, and so has not counted; or empty. */
 	char undecided[PATH_MAX];
 };
 
 void output_check_init(struct output_check *check, struct bytes required,
-		       struct write_evidence evidence);
+		       struct write_evidence evidence, const struct uploaded_files *uploaded);
 void output_check_fini(struct output_check *check);
 void output_check_add(struct output_check *check, const struct tar_entry *entry);
 /* After the last entry: say if a pattern is unwritten only for lack of evidence. */

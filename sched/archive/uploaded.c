@@ -17,14 +17,15 @@
 #include "sched/report/report.h"
 
 /* The content has to be compared too: a fast job can rewrite a file within the same second. */
-static bool has_same_status(const struct stat *uploaded, const char *name)
+static bool has_same_size_and_mtime(const struct stat *uploaded, const struct stat *now)
 {
-	struct stat st;
+	return S_ISLNK(now->st_mode) ||
+	       (now->st_size == uploaded->st_size && now->st_mtime == uploaded->st_mtime);
+}
 
-	return lstat(name, &st) == 0 &&
-	       (S_ISLNK(st.st_mode) ||
-		(!((st.st_mode ^ uploaded->st_mode) & S_IRWXU) && st.st_size == uploaded->st_size &&
-		 st.st_mtime == uploaded->st_mtime));
+static bool has_same_mode(const struct stat *uploaded, const struct stat *now)
+{
+	return S_ISLNK(now->st_mode) || !((now->st_mode ^ uploaded->st_mode) & S_IRWXU);
 }
 
 /* Of entries with the same name, the last one counts. */
@@ -37,6 +38,13 @@ static void add_file(struct uploaded_files *files, const char *name, struct uplo
 		return;
 	GROW(files->items, files->capacity, files->count + 1, 16);
 	files->items[files->count++] = file;
+}
+
+static struct uploaded_file *find_file(const struct uploaded_files *files, const char *name)
+{
+	const uint32_t slot = id_map_find(&files->by_name, digest_name(name, strlen(name)));
+
+	return slot == ID_MAP_NONE ? NULL : &files->items[slot];
 }
 
 void uploaded_files_init(struct uploaded_files *files)
@@ -90,9 +98,12 @@ static void selection_finish(struct selection *s, struct uploaded_files *files)
 		const char *link = (const char *)bytes_split(rest, '\0', &rest).data;
 		const char *name = (const char *)bytes_split(rest, '\0', &rest).data;
 		const struct uploaded_file *target = uploaded_files_find(files, name);
+		struct uploaded_file *file = find_file(files, link);
 
-		if (!target || !target->unchanged)
-			uploaded_files_mark_changed(files, link);
+		if (file) {
+			file->unchanged &= target && target->unchanged;
+			file->is_unwritten &= target && target->is_unwritten;
+		}
 	}
 	id_map_fini(&s->targets);
 	buffer_fini(&s->links);
@@ -119,11 +130,14 @@ static void compare_tree(struct uploaded_files *files, const struct tree *tree,
 			continue;
 		if (S_ISLNK(entry.mode))
 			select_target(selection, name);
-		const bool is_unchanged =
-			has_same_status(&uploaded, name) && path_has_digest(name, entry.digest);
+		struct uploaded_file file = {.digest = entry.digest};
+		struct stat now;
 
-		add_file(files, name,
-			 (struct uploaded_file){.digest = entry.digest, .unchanged = is_unchanged});
+		file.is_unwritten = lstat(name, &now) == 0 &&
+				    has_same_size_and_mtime(&uploaded, &now) &&
+				    path_has_digest(name, entry.digest);
+		file.unchanged = file.is_unwritten && has_same_mode(&uploaded, &now);
+		add_file(files, name, file);
 	}
 }
 
@@ -146,13 +160,13 @@ static void add_entry(struct uploaded_files *files, const char *name, struct tar
 	const struct stat uploaded = {.st_mode = entry->permissions,
 				      .st_size = (off_t)entry->size,
 				      .st_mtim = entry->mtime};
-	const struct id digest = digest_entry(reader, entry);
-	const bool is_unchanged =
-		has_same_status(&uploaded, name) && id_equal(digest, digest_path(name));
+	struct uploaded_file file = {.digest = digest_entry(reader, entry), .is_input = is_input};
+	struct stat now;
 
-	add_file(files, name,
-		 (struct uploaded_file){
-			 .digest = digest, .unchanged = is_unchanged, .is_input = is_input});
+	file.is_unwritten = lstat(name, &now) == 0 && has_same_size_and_mtime(&uploaded, &now) &&
+			    id_equal(file.digest, digest_path(name));
+	file.unchanged = file.is_unwritten && has_same_mode(&uploaded, &now);
+	add_file(files, name, file);
 }
 
 static bool compare_archive(struct uploaded_files *files, struct verified_file *archive,
@@ -203,10 +217,17 @@ void uploaded_files_compare_input(struct uploaded_files *files, const char *name
 
 void uploaded_files_mark_changed(struct uploaded_files *files, const char *name)
 {
-	const uint32_t slot = id_map_find(&files->by_name, digest_name(name, strlen(name)));
+	struct uploaded_file *file = find_file(files, name);
 
-	if (slot != ID_MAP_NONE)
-		files->items[slot].unchanged = false;
+	if (file)
+		file->unchanged = file->is_unwritten = false;
+}
+
+bool uploaded_files_is_unwritten(const struct uploaded_files *files, const char *name)
+{
+	const struct uploaded_file *file = find_file(files, name);
+
+	return file && file->is_unwritten;
 }
 
 /* If so, those that are saved create the directory again. */
@@ -241,9 +262,7 @@ bool uploaded_files_is_input(const struct uploaded_files *files, const char *nam
 const struct uploaded_file *uploaded_files_find(const struct uploaded_files *files,
 						const char *name)
 {
-	const uint32_t slot = id_map_find(&files->by_name, digest_name(name, strlen(name)));
-
-	return slot == ID_MAP_NONE ? NULL : &files->items[slot];
+	return find_file(files, name);
 }
 
 void uploaded_files_fini(struct uploaded_files *files)

@@ -14,6 +14,7 @@
 struct uploaded_file {
 	struct id digest;
 	bool unchanged;
+	bool is_unwritten; /* it is unchanged, except perhaps for its mode */
 	bool is_input;
 };
 
@@ -38,6 +39,8 @@ void uploaded_files_mark_changed(struct uploaded_files *files, const char *name)
 /* Whether `name` is an input that the job left as it was, or a directory that holds inputs. */
 bool uploaded_files_is_input(const struct uploaded_files *files, const char *name,
 			     bool is_directory);
+/* Whether `name` is from the upload or an input, and at most its mode has changed. */
+bool uploaded_files_is_unwritten(const struct uploaded_files *files, const char *name);
 /* NULL if there is none. */
 const struct uploaded_file *uploaded_files_find(const struct uploaded_files *files,
 						const char *name);
