@@ -1,6 +1,7 @@
 /* Uploads a job's files again, retries it with them, and gathers its results while it waits. */
 #include "cli/cmd/job_rerun.h"
 
+#include <stdio.h>
 #include <unistd.h>
 
 #include "cli/base/prompt.h"
@@ -169,42 +170,68 @@ static int send_rerun(struct client *c, const struct job_rerun_request *request)
 {
 	const bool has_limits = rerun_limits_any(&request->limits);
 
-	return set_warning_call(c, has_limits ? RPC_JOB_RERUN_LIMITS : RPC_JOB_RERUN,
-				request->prefix, ARGUMENTS(job_rerun_request_encode, request));
+	if (has_limits || request->upload.size > 0)
+		return set_warning_call(c, has_limits ? RPC_JOB_RERUN_LIMITS : RPC_JOB_RERUN,
+					request->prefix,
+					ARGUMENTS(job_rerun_request_encode, request));
+	struct job_action_request action = {.action = JOB_ACTION_RETRY,
+					    .discards_checkpoint = request->discards_checkpoint};
+
+	snprintf(action.prefix, sizeof(action.prefix), "%s", request->prefix);
+	return set_warning_call(c, RPC_JOB_ACTION, request->prefix,
+				ARGUMENTS(job_action_request_encode, &action));
 }
 
-static int retry_with_upload(const struct command_line *line, struct client *c, struct id job,
-			     struct job_rerun_request request, struct rerun_files *files)
+/* A conflict is no certain refusal: it also answers the repetition of an accepted request. */
+static int send_and_record(struct client *c, const struct job_facts *job,
+			   const struct job_rerun_request *request, struct rerun_files files)
 {
+	if (files.shared == 0)
+		return send_rerun(c, request);
+	const struct rerun_files earlier = shared_files_begin_rerun(job->id, job->ended_us);
+	const int code = send_rerun(c, request);
+
+	if (code == EXIT_OK)
+		shared_files_save_rerun(job->id, job->ended_us, files);
+	else if (code == EXIT_USAGE || code == EXIT_DENIED)
+		shared_files_save_rerun(job->id, job->ended_us, earlier);
+	return code;
+}
+
+static int retry_with_upload(const struct command_line *line, struct client *c,
+			     const struct job_facts *job, struct job_rerun_request request)
+{
+	struct rerun_files files = {0};
 	const bool rereads = option_is_set(line, "--reread");
 	AUTO_UPLOAD_ORIGIN origin = {0};
 	int code = file_options_read_origin(line, NULL, &origin);
 
 	if (code != EXIT_OK)
 		return code;
-	if (origin.paths.len == 0 && !upload_origin_load(job, &origin))
+	if (origin.paths.len == 0 && !upload_origin_load(job->id, &origin))
 		return fail(
 			EXIT_USAGE,
 			"you have no record here of what job %.8s uploaded; if it is yours, name "
 			"the files with --upload PATH; `witan job retry %.8s` uses the stored ones",
-			id_text(job).s, id_text(job).s);
+			request.prefix, request.prefix);
 	if (isatty(STDERR_FILENO))
 		fail(EXIT_OK, "running again with the files in %s", origin.directory);
-	code = sweep_inputs_read_rerun(job, &origin, rereads, files);
+	code = sweep_inputs_read_rerun(job->id, &origin, rereads, &files);
 	if (code == EXIT_OK)
 		code = upload_paths(c, origin.directory, buffer_bytes(&origin.paths), rereads,
 				    &request.upload);
 	if (code == EXIT_OK)
-		code = send_rerun(c, &request);
+		code = send_and_record(c, job, &request, files);
 	if (code == EXIT_OK)
-		upload_origin_save(&origin, job);
+		upload_origin_save(&origin, job->id);
 	return code;
 }
 
 /* Without an upload, the job finds its files on the workers, as they are now. */
 static int retry(const struct command_line *line, struct client *c, const struct job_facts *job,
-		 const struct rerun_limits *limits, struct rerun_files *files)
+		 const struct rerun_limits *limits)
 {
+	struct rerun_files files = {0};
 	struct job_rerun_request request = {
 		.limits = *limits, .discards_checkpoint = option_is_set(line, DISCARD_CHECKPOINT)};
 	const bool keeps_files = option_is_set(line, "--keep-files");
@@ -225,18 +252,9 @@ static int retry(const struct command_line *line, struct client *c, const struct
 	if (code != EXIT_OK)
 		return code;
 	if (job->has_upload && !keeps_files)
-		return retry_with_upload(line, c, job->id, request, files);
-	code = sweep_inputs_read_rerun(job->id, NULL, false, files);
-	if (code != EXIT_OK)
-		return code;
-	if (rerun_limits_any(limits))
-		return send_rerun(c, &request);
-	struct job_action_request action = {.action = JOB_ACTION_RETRY,
-					    .discards_checkpoint = request.discards_checkpoint};
-
-	id_format(job->id, action.prefix);
-	return set_warning_call(c, RPC_JOB_ACTION, id.s,
-				ARGUMENTS(job_action_request_encode, &action));
+		return retry_with_upload(line, c, job, request);
+	code = sweep_inputs_read_rerun(job->id, NULL, false, &files);
+	return code == EXIT_OK ? send_and_record(c, job, &request, files) : code;
 }
 
 static int wait_and_gather(struct command_context *ctx, const struct job_facts *job)
@@ -283,7 +301,6 @@ int job_rerun_run(struct command_context *ctx)
 {
 	struct job_facts job = {0};
 	struct rerun_limits limits = {0};
-	struct rerun_files files = {0};
 	int code = read_limits(ctx->line, &limits);
 
 	if (code == EXIT_OK)
@@ -293,9 +310,6 @@ int job_rerun_run(struct command_context *ctx)
 	if (code == EXIT_OK)
 		code = gather_check_job(ctx->line, ctx->client, id_text(job.id).s);
 	if (code == EXIT_OK)
-		code = retry(ctx->line, ctx->client, &job, &limits, &files);
-	if (code != EXIT_OK)
-		return code;
-	shared_files_save_rerun(job.id, job.ended_us, files);
-	return wait_and_gather(ctx, &job);
+		code = retry(ctx->line, ctx->client, &job, &limits);
+	return code == EXIT_OK ? wait_and_gather(ctx, &job) : code;
 }

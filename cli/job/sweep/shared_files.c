@@ -33,12 +33,16 @@ static void write_record(struct id job, const struct shared_files *files)
 
 struct shared_files shared_files_load(struct id job, struct buffer *storage)
 {
+	static uint8_t unknown_rerun[RERUN_SIZE];
 	struct shared_files files;
 
-	if (job_notes_load(job, SUFFIX, storage) &&
-	    shared_files_decode(buffer_bytes(storage), &files))
+	if (!job_notes_load(job, SUFFIX, storage))
+		return (struct shared_files){0};
+	if (shared_files_decode(buffer_bytes(storage), &files))
 		return files;
-	return (struct shared_files){0};
+	/* A command was killed while it wrote the record, so any row may have had other files. */
+	put_u64(unknown_rerun + sizeof(uint64_t), UNKNOWN_SHARED_FILES);
+	return (struct shared_files){.reruns = bytes_of(unknown_rerun, sizeof(unknown_rerun))};
 }
 
 void shared_files_save(struct id job, const struct shared_files *files)
@@ -55,8 +59,6 @@ void shared_files_save_rerun(struct id job, uint64_t after_us, struct rerun_file
 	AUTO_BUFFER reruns = BUFFER_INIT(SHARED_FILES_RECORD_MAX + RERUN_SIZE);
 	uint8_t rerun[RERUN_SIZE];
 
-	if (found.shared == 0)
-		return;
 	struct shared_files files = shared_files_load(job, &storage);
 
 	files.upload = found.upload;
@@ -66,6 +68,19 @@ void shared_files_save_rerun(struct id job, uint64_t after_us, struct rerun_file
 	buffer_must_append(&reruns, bytes_of(rerun, sizeof(rerun)));
 	files.reruns = buffer_bytes(&reruns);
 	write_record(job, &files);
+}
+
+struct rerun_files shared_files_begin_rerun(struct id job, uint64_t after_us)
+{
+	AUTO_BUFFER storage = BUFFER_INIT(SHARED_FILES_RECORD_MAX);
+	const struct shared_files files = shared_files_load(job, &storage);
+	/* A later rerun with the stored upload must not take that for the earlier one. */
+	const struct rerun_files unknown = {.upload = files.upload != 0 ? UNKNOWN_SHARED_FILES : 0,
+					    .shared = UNKNOWN_SHARED_FILES};
+
+	shared_files_save_rerun(job, after_us, unknown);
+	return (struct rerun_files){.upload = files.upload,
+				    .shared = shared_files_of_rerun(&files, UINT64_MAX)};
 }
 
 uint64_t shared_files_of_rerun(const struct shared_files *files, uint64_t assigned_us)

@@ -10,6 +10,7 @@
 #include "core/base/id.h"
 
 #define SHARED_FILES_RECORD_MAX (4u << 20)
+#define UNKNOWN_SHARED_FILES    2u /* equals no hash, because those are odd */
 
 struct shared_files {
 	uint64_t upload;             /* the digest of the job's shared upload; 0 if it has none */
@@ -22,7 +23,7 @@ struct shared_files {
 /* What a `job rerun` has found. */
 struct rerun_files {
 	uint64_t upload; /* as in `shared_files` */
-	uint64_t shared; /* the hash of all; 0 if there is nothing to record */
+	uint64_t shared; /* the hash of all; 0 for those that were submitted */
 };
 
 /* The result borrows from `record`. */
@@ -34,6 +35,9 @@ void shared_files_save(struct id job, const struct shared_files *files);
 struct shared_files shared_files_load(struct id job, struct buffer *storage);
 /* Record that what is assigned after `after_us`, by the director's clock, runs with these files. */
 void shared_files_save_rerun(struct id job, uint64_t after_us, struct rerun_files found);
+/* The same with unknown files, before the request: it may be accepted although the command never learns
+ * of that. Returns what shared_files_save_rerun() needs to undo it. */
+struct rerun_files shared_files_begin_rerun(struct id job, uint64_t after_us);
 /* The hash for a row that was assigned at this time, or 0 if no rerun came before it. The time of its
  * start will not do, because that is by the worker's clock. */
 uint64_t shared_files_of_rerun(const struct shared_files *files, uint64_t assigned_us);

@@ -309,8 +309,7 @@ static int add_uploads(const struct row_uploads *uploads, const struct line_file
 
 /* --- All of them --- */
 
-#define NO_SHARED_FILES      1u
-#define UNKNOWN_SHARED_FILES 2u /* equals no hash, because those are odd */
+#define NO_SHARED_FILES 1u
 
 static uint64_t hash_shared(const struct shared_files *files)
 {

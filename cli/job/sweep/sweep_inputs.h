@@ -34,6 +34,6 @@ void sweep_inputs_fini(struct sweep_inputs *inputs);
 /* Mix standard input into the hash of the command. It can still be read afterwards. */
 int sweep_inputs_add_stdin(const struct command_line *line, struct client *c, uint64_t *command);
 /* Hash the files for a `job rerun`. `upload` is NULL if the stored one stays. Call it before the upload:
- * a file that changes meanwhile must count as changed. Prints any error and returns the exit code. */
+ * a file that changes meanwhile must count as changed. `shared` is 0 if there is nothing to record. */
 int sweep_inputs_read_rerun(struct id job, const struct upload_origin *upload, bool rereads,
 			    struct rerun_files *out);
