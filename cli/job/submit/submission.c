@@ -106,6 +106,7 @@ static int send_request(const struct submission *submission, struct client *c, s
 static int resend_if_level_is_low(struct submission *submission, struct client *c, int refusal,
 				  struct bytes *body)
 {
+	const enum rpc_error_kind kind = c->error_kind;
 	char error[sizeof(c->error)];
 
 	memcpy(error, c->error, sizeof(error));
@@ -113,9 +114,10 @@ static int resend_if_level_is_low(struct submission *submission, struct client *
 
 	if (code != EXIT_OK)
 		return code;
-	if (job_stdin_is_set(&submission->input))
-		return client_fail(c, refusal, error);
-	return send_request(submission, c, body);
+	if (!job_stdin_is_set(&submission->input))
+		return send_request(submission, c, body);
+	c->error_kind = kind;
+	return client_fail(c, refusal, error);
 }
 
 /* UPGRADE_FROM(0.6.0): replace this with send_request(), and delete resend_if_level_is_low().
