@@ -3,7 +3,6 @@
 
 #include <dirent.h>
 #include <fcntl.h>
-#include <fts.h>
 #include <limits.h>
 #include <linux/magic.h>
 #include <search.h>
@@ -18,9 +17,11 @@
 
 #include "core/base/must.h"
 #include "core/base/text.h"
+#include "core/os/directory.h"
 #include "core/os/fd.h"
 
 #define TREE_ENTRIES_MAX 100000u
+#define TREE_DEPTH_MAX   64u
 #define BLOCK_BYTES      512u
 
 struct inode {
@@ -45,29 +46,57 @@ static void add_inode(struct tmpfs_files *f, struct inode inode, uint64_t blocks
 		free(copy);
 }
 
-static void add_directory(struct tmpfs_files *f, const char *path)
+static bool stat_entry(int directory, const char *name, int flags, struct statx *st)
+{
+	return statx(directory, name, flags | AT_STATX_DONT_SYNC | AT_NO_AUTOMOUNT,
+		     STATX_BASIC_STATS | STATX_BTIME, st) == 0;
+}
+
+static struct inode inode_of(const struct statx *st)
+{
+	return (struct inode){makedev(st->stx_dev_major, st->stx_dev_minor), st->stx_ino};
+}
+
+static bool is_on_tmpfs(DIR *directory, struct statx *st)
 {
 	struct statfs fs;
 
-	if (statfs(path, &fs) != 0 || fs.f_type != TMPFS_MAGIC)
+	return fstatfs(dirfd(directory), &fs) == 0 && fs.f_type == TMPFS_MAGIC &&
+	       stat_entry(dirfd(directory), "", AT_EMPTY_PATH, st);
+}
+
+/* By descriptors, because the job can replace a directory with a symbolic link at any time. */
+static void add_directory(struct tmpfs_files *f, const char *path)
+{
+	DIR *levels[TREE_DEPTH_MAX] = {directory_list(AT_FDCWD, path)};
+	uint32_t depth = 1;
+	struct statx root, st;
+
+	if (levels[0] == NULL)
 		return;
-	char *roots[] = {must_strdup(path), NULL};
-	FTS *tree = fts_open(roots, FTS_PHYSICAL | FTS_NOCHDIR | FTS_XDEV, NULL);
+	const bool is_in_memory = is_on_tmpfs(levels[0], &root);
 
-	for (uint32_t i = 0; tree != NULL && i < TREE_ENTRIES_MAX; i++) {
-		const FTSENT *entry = fts_read(tree);
+	for (uint32_t i = 0; is_in_memory && depth > 0 && i < TREE_ENTRIES_MAX; i++) {
+		const struct dirent *entry = readdir(levels[depth - 1]);
+		const int parent = dirfd(levels[depth - 1]);
 
-		if (entry == NULL)
-			break;
-		const struct stat *st = entry->fts_statp;
-
-		if (entry->fts_info == FTS_F)
-			add_inode(f, (struct inode){st->st_dev, st->st_ino},
-				  (uint64_t)st->st_blocks);
+		if (entry == NULL) {
+			closedir(levels[--depth]);
+			continue;
+		}
+		if (strcmp(entry->d_name, ".") == 0 || strcmp(entry->d_name, "..") == 0 ||
+		    !stat_entry(parent, entry->d_name, AT_SYMLINK_NOFOLLOW, &st) ||
+		    inode_of(&st).device != inode_of(&root).device)
+			continue;
+		if (S_ISREG(st.stx_mode))
+			add_inode(f, inode_of(&st), st.stx_blocks);
+		if (S_ISDIR(st.stx_mode) && depth < TREE_DEPTH_MAX) {
+			levels[depth] = directory_list(parent, entry->d_name);
+			depth += levels[depth] != NULL;
+		}
 	}
-	if (tree != NULL)
-		fts_close(tree);
-	free(roots[0]);
+	while (depth > 0)
+		closedir(levels[--depth]);
 }
 
 /* The kernel's own tmpfs, for memfds and anonymous shared memory, is mounted nowhere. */
@@ -104,14 +133,7 @@ static bool is_tmpfs(struct tmpfs_files *f, int32_t pid, dev_t device)
 
 static bool stat_file(int directory, const char *name, struct statx *st)
 {
-	return statx(directory, name, AT_STATX_DONT_SYNC | AT_NO_AUTOMOUNT,
-		     STATX_BASIC_STATS | STATX_BTIME, st) == 0 &&
-	       S_ISREG(st->stx_mode);
-}
-
-static struct inode inode_of(const struct statx *st)
-{
-	return (struct inode){makedev(st->stx_dev_major, st->stx_dev_minor), st->stx_ino};
+	return stat_entry(directory, name, 0, st) && S_ISREG(st->stx_mode);
 }
 
 /* Before Linux 5.18, a tmpfs does not record when a file was created. */

@@ -278,7 +278,7 @@ static struct launcher_reply scan_memory(struct supervisor *s,
 			      request->supervisor, &ownership);
 	process_trees_sample(&trees, 1, &all);
 	memory_list_processes(&all, &tree, &processes);
-	/* Root follows no path in the job's directories. */
+	/* Only a precaution, since the keeper names the uid. The scan itself has to be safe for root. */
 	const uid_t previous = (uid_t)setfsuid(request->uid);
 
 	memory_scan(&processes, &ownership, &reply.scan);

@@ -12,6 +12,7 @@
 #include <sys/mman.h>
 #include <sys/mount.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
@@ -19,6 +20,7 @@
 
 #include "core/os/clock.h"
 #include "core/os/process.h"
+#include "core/os/tree_removal.h"
 #include "sched/keeper/os/job_memory.h"
 #include "sched/os/process_tree.h"
 
@@ -170,9 +172,9 @@ static int tear_down(void **state)
 		process_kill(job.tree.leader);
 		close(job.socket);
 	}
-	unlink(job.file);
-	unlink(job.others_file);
-	return rmdir(job.workdir);
+	tree_remove(AT_FDCWD, job.others_file);
+	tree_remove(AT_FDCWD, job.workdir);
+	return 0;
 }
 
 /* --- The cases --- */
@@ -318,6 +320,51 @@ static void copied_pages_count_at_a_check_of_the_limit(void **state)
 	expect_growth(WALK_NEAR_LIMIT, 2 * SIZE);
 }
 
+static void exchange_directory_and_link(void)
+{
+	require(chdir(job.workdir) == 0 && mkdir("directory", 0700) == 0);
+	require(symlink(job.others_file, "link") == 0);
+	if (fork() == 0)
+		for (;;)
+			renameat2(AT_FDCWD, "directory", AT_FDCWD, "link", RENAME_EXCHANGE);
+}
+
+static void scan_follows_no_link_that_replaces_a_directory(void **state)
+{
+	struct file_ownership ownership = {0};
+	char others[64];
+	uint64_t bytes = 0;
+
+	(void)state;
+	snprintf(ownership.workdir, sizeof(ownership.workdir), "%s", job.workdir);
+	snprintf(others, sizeof(others), "%s/file", job.others_file);
+	assert_int_equal(mkdir(job.others_file, 0700), 0);
+	close(create(others));
+	assert_true(start_job(exchange_directory_and_link));
+	for (const uint64_t start_us = clock_now_us(); clock_now_us() < start_us + 1000000;) {
+		struct tmpfs_files files = {.ownership = &ownership};
+
+		tmpfs_files_find(&files, &(struct procfs_snapshot){0});
+		bytes += files.bytes;
+		tmpfs_files_fini(&files);
+	}
+	assert_int_equal(bytes, 0);
+}
+
+static void fill_subdirectory(void)
+{
+	require(chdir(job.workdir) == 0 && mkdir("a", 0700) == 0 && mkdir("a/b", 0700) == 0);
+	close(create("a/b/file"));
+	require(link("a/b/file", "a/link") == 0);
+}
+
+static void file_in_a_subdirectory_counts_once(void **state)
+{
+	(void)state;
+	assert_true(start_job(fill_subdirectory));
+	expect_growth(WALK_ALWAYS, SIZE);
+}
+
 #define JOB_TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -329,6 +376,8 @@ int main(void)
 		JOB_TEST(files_that_no_other_program_can_open_count_whole),
 		JOB_TEST(deleted_file_of_another_program_does_not_count),
 		JOB_TEST(copied_pages_count_at_a_check_of_the_limit),
+		JOB_TEST(scan_follows_no_link_that_replaces_a_directory),
+		JOB_TEST(file_in_a_subdirectory_counts_once),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
