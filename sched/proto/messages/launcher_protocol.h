@@ -9,6 +9,7 @@
  *   START + a socket to reply on   ->   adds the helper of a session to the running job
  *   SIGNAL {force}                 ->
  *                                  <-   EXITED, once all the job's processes are gone
+ *   PACK + descriptors             ->   after an EXITED with `awaits_packer`; answered like START
  *   MEASURE {attempt}              ->
  *                                  <-   READY {usage}
  *   SCAN_MEMORY {attempt, scan}    ->
