@@ -58,12 +58,23 @@ struct job_memory {
 	} walked;
 };
 
+static atomic_uint abandoned_scan_count;
+
 /* --- The scan's thread --- */
 
 static void free_scan(struct scan *scan)
 {
 	procfs_snapshot_fini(&scan->processes);
 	free(scan);
+}
+
+/* A job releases only a scan that it abandons. Otherwise it joins the thread. */
+static void release_scan(struct scan *scan)
+{
+	if (!atomic_exchange(&scan->is_released, true))
+		return;
+	free_scan(scan);
+	abandoned_scan_count--;
 }
 
 static void ask_launcher(struct scan *scan)
@@ -95,8 +106,7 @@ static void *run_scan(void *argument)
 		memory_scan(&scan->processes, &scan->source.ownership, &scan->figures);
 	scan->counters = memory_read_counters(&scan->processes);
 	scan->cpu_us += clock_read_us(CLOCK_THREAD_CPUTIME_ID);
-	if (atomic_exchange(&scan->is_released, true))
-		free_scan(scan);
+	release_scan(scan);
 	return NULL;
 }
 
@@ -105,6 +115,8 @@ static void start_scan(struct job_memory *m, struct procfs_snapshot *processes, 
 {
 	pthread_attr_t attr;
 
+	if (abandoned_scan_count >= ABANDONED_SCANS_MAX)
+		return;
 	m->scan = must_calloc(1, sizeof(*m->scan));
 	*m->scan = (struct scan){.source = m->source,
 				 .processes = *processes,
@@ -285,8 +297,8 @@ void job_memory_close(struct job_memory *m)
 {
 	if (m->scan != NULL) {
 		pthread_detach(m->scan->thread);
-		if (atomic_exchange(&m->scan->is_released, true))
-			free_scan(m->scan);
+		abandoned_scan_count++;
+		release_scan(m->scan);
 	}
 	free(m);
 }

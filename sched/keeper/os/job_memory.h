@@ -8,6 +8,10 @@
 
 #include "sched/os/memory_scan.h"
 
+/* While this many scans have outlasted their jobs, no other starts. Each holds a thread, and perhaps a
+ * process of the launcher. */
+#define ABANDONED_SCANS_MAX 512u
+
 /* Where to look for a job's memory. */
 struct memory_source {
 	char cgroup[KEEPER_TEXT_MAX]; /* its own memory cgroup, or "" */
