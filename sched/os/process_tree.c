@@ -18,8 +18,9 @@
 /* The orphans that have been matched by their environment, each at its pid modulo MATCHES_MAX. That read
  * waits for the process's address space, which a hung file server can block, so it is not repeated. */
 static struct match {
-	int32_t pid, leader;
+	int32_t pid;
 	uint64_t start_ticks;
+	char markers[MARKER_COUNT][MARKER_SIZE];
 } matches[MATCHES_MAX];
 static pthread_mutex_t matches_lock = PTHREAD_MUTEX_INITIALIZER;
 
@@ -92,22 +93,21 @@ bool process_may_have_markers(int32_t pid)
 	return may_have;
 }
 
-/* Returns the leader of its tree, or 0. */
-static int32_t recall_match(const struct procfs_process *orphan)
+static bool recall_match(const struct procfs_process *orphan, struct match *out)
 {
 	pthread_mutex_lock(&matches_lock);
-	const struct match match = matches[(uint32_t)orphan->pid % MATCHES_MAX];
-
+	*out = matches[(uint32_t)orphan->pid % MATCHES_MAX];
 	pthread_mutex_unlock(&matches_lock);
-	return match.pid == orphan->pid && match.start_ticks == orphan->start_ticks ? match.leader
-										    : 0;
+	return out->pid == orphan->pid && out->start_ticks == orphan->start_ticks;
 }
 
 static void remember_match(const struct procfs_process *orphan, const struct process_tree *tree)
 {
+	struct match match = {.pid = orphan->pid, .start_ticks = orphan->start_ticks};
+
+	memcpy(match.markers, tree->markers, sizeof(match.markers));
 	pthread_mutex_lock(&matches_lock);
-	matches[(uint32_t)orphan->pid % MATCHES_MAX] =
-		(struct match){orphan->pid, tree->leader, orphan->start_ticks};
+	matches[(uint32_t)orphan->pid % MATCHES_MAX] = match;
 	pthread_mutex_unlock(&matches_lock);
 }
 
@@ -164,14 +164,19 @@ static struct process_tree *match_session_helper(struct process_tree *const *tre
 struct process_tree *process_trees_match(struct process_tree *const *trees, uint32_t count,
 					 const struct procfs_process *orphan, bool *has_markers)
 {
-	const int32_t known_leader = recall_match(orphan);
+	struct match known;
 
-	*has_markers = known_leader != 0;
+	*has_markers = false;
 	for (uint32_t i = 0; i < count; i++)
-		if (trees[i]->leader == (known_leader != 0 ? known_leader : orphan->session))
+		if (orphan->session == trees[i]->leader)
 			return trees[i];
-	if (known_leader != 0)
+	if (recall_match(orphan, &known)) {
+		*has_markers = true;
+		for (uint32_t i = 0; i < count; i++)
+			if (memcmp(trees[i]->markers, known.markers, sizeof(known.markers)) == 0)
+				return trees[i];
 		return NULL;
+	}
 	struct process_tree *found = match_cgroup(trees, count, orphan->pid);
 
 	if (found == NULL)

@@ -55,6 +55,28 @@ static void sampler_remembers_every_orphan(void **state)
 	assert_int_equal(known, ORPHANS);
 }
 
+/* A killed orphan stays while it waits for a file server, and its job's pids are reused meanwhile. */
+static void later_job_with_the_same_pid_does_not_inherit_an_orphan(void **state)
+{
+	struct process_tree first = {.leader = INT32_MAX, .markers = {"WITAN_ATTEMPT=1"}};
+	struct process_tree second = {.leader = INT32_MAX, .markers = {"WITAN_ATTEMPT=2"}};
+	struct process_tree *trees[] = {&first, &second};
+	struct procfs_process orphan;
+	char environment[64];
+	bool has_markers;
+
+	(void)state;
+	assert_true(procfs_read_process(start_job_process(), &orphan));
+	(void)procfs_await_environment(orphan.pid, environment, sizeof(environment), UINT64_MAX);
+	const struct process_tree *owner = process_trees_match(&trees[0], 1, &orphan, &has_markers);
+	const struct process_tree *heir = process_trees_match(&trees[1], 1, &orphan, &has_markers);
+
+	process_kill(orphan.pid);
+	assert_ptr_equal(owner, &first);
+	assert_null(heir);
+	assert_true(has_markers);
+}
+
 /* Replaces /proc, so it runs in a child. Returns the exit code. */
 static int match_after_long_lines(void)
 {
@@ -98,6 +120,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(slot_is_found_at_the_end_of_a_long_cgroup_list),
 		cmocka_unit_test(sampler_remembers_every_orphan),
+		cmocka_unit_test(later_job_with_the_same_pid_does_not_inherit_an_orphan),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
