@@ -11,12 +11,13 @@
 
 #include "core/base/must.h"
 #include "core/os/fd.h"
+#include "sched/os/procfs_timed.h"
 #include "sched/proto/exec/session_argv.h"
 
 #define MATCHES_MAX 1024u
 
-/* The orphans that have been matched by their environment, each at its pid modulo MATCHES_MAX. That read
- * waits for the process's address space, which a hung file server can block, so it is not repeated. */
+/* The orphans that have been matched by their environment, each at its pid modulo MATCHES_MAX. They
+ * stay with their jobs even if a hung file server then keeps that from being read. */
 static struct match {
 	int32_t pid;
 	uint64_t start_ticks;
@@ -85,7 +86,7 @@ static bool contains_markers(const char *environment, size_t len)
 bool process_may_have_markers(int32_t pid)
 {
 	char *environment = must_malloc(JOB_TEXT_MAX);
-	const size_t len = procfs_read_environment(pid, environment, JOB_TEXT_MAX);
+	const size_t len = procfs_read_timed(pid, "environ", environment, JOB_TEXT_MAX);
 	const bool may_have =
 		len > 0 ? contains_markers(environment, len) : procfs_may_have_environment(pid);
 
@@ -118,7 +119,7 @@ static struct process_tree *match_environment(struct process_tree *const *trees,
 	char *environment = must_malloc(JOB_TEXT_MAX);
 	struct process_tree *found = NULL;
 
-	const size_t len = procfs_read_environment(orphan->pid, environment, JOB_TEXT_MAX);
+	const size_t len = procfs_read_timed(orphan->pid, "environ", environment, JOB_TEXT_MAX);
 
 	*has_markers = contains_markers(environment, len);
 	for (uint32_t i = 0; *has_markers && found == NULL && i < count; i++)
@@ -145,15 +146,14 @@ static bool have_same_user(int32_t a, int32_t b)
 static struct process_tree *match_session_helper(struct process_tree *const *trees, uint32_t count,
 						 int32_t pid)
 {
-	char path[32], text[128];
+	char text[128];
 
 	/* Unlike the arguments, the name is read without waiting for the address space. */
 	procfs_read_text(pid, "comm", text, sizeof(text));
 	if (strcmp(text, SESSION_HELPER_NAME "\n") != 0)
 		return NULL;
-	snprintf(path, sizeof(path), "/proc/%d/cmdline", (int)pid);
-	const ssize_t len = read_file_start(path, text, sizeof(text));
-	const int32_t leader = len > 0 ? session_argv_leader(bytes_of(text, (size_t)len)) : 0;
+	const size_t len = procfs_read_timed(pid, "cmdline", text, sizeof(text));
+	const int32_t leader = len > 0 ? session_argv_leader(bytes_of(text, len)) : 0;
 
 	for (uint32_t i = 0; leader != 0 && i < count; i++)
 		if (trees[i]->leader == leader && have_same_user(pid, leader))

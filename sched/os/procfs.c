@@ -290,13 +290,6 @@ static ssize_t read_environment(int32_t pid, char *out, size_t size)
 	return read_file_start(path, out, size);
 }
 
-size_t procfs_read_environment(int32_t pid, char *out, size_t size)
-{
-	const ssize_t len = read_environment(pid, out, size);
-
-	return len > 0 ? (size_t)len : 0;
-}
-
 /* Zombies and kernel threads have no memory. exec sets the end of the code after the environment. */
 bool procfs_may_have_environment(int32_t pid)
 {

@@ -62,12 +62,10 @@ uint64_t procfs_find_bytes(const char *text, const char *key);
 
 /* Read /proc/PID/`file` as a string, truncated to `size`; "" if it is unreadable. */
 void procfs_read_text(int32_t pid, const char *file, char *out, size_t size);
-/* Read a process's environment as of exec, as NUL-terminated entries. Returns the length, or 0 if
- * it is unreadable. */
-size_t procfs_read_environment(int32_t pid, char *out, size_t size);
 /* For a process whose environment has read as empty: whether that may have been due to an exec. */
 bool procfs_may_have_environment(int32_t pid);
-/* Like procfs_read_environment(), but it waits for a process in exec. */
+/* Read a process's environment as of exec, as NUL-terminated entries, and wait for one that is in exec.
+ * Returns the length, or 0 if it is unreadable. */
 size_t procfs_await_environment(int32_t pid, char *out, size_t size, uint64_t deadline_us);
 /* Whether the environment contains exactly `entry` ("NAME=value"). */
 bool procfs_environment_has(const char *environment, size_t len, const char *entry);

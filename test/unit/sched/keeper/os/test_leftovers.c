@@ -23,7 +23,7 @@ static void wait_for_variable(pid_t pid, const char *variable)
 	size_t len;
 
 	do
-		len = procfs_read_environment(pid, environment, sizeof(environment));
+		len = procfs_await_environment(pid, environment, sizeof(environment), 0);
 	while (!procfs_environment_has(environment, len, variable));
 }
 
