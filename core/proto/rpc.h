@@ -75,6 +75,7 @@ enum rpc_error_kind {
 	RPC_ERROR_OUTCOME_UNKNOWN, /* the request may or may not have taken effect */
 	RPC_ERROR_UNSUPPORTED, /* a node cannot read it or lacks its method, so it may be too old */
 	RPC_ERROR_NOT_READY,   /* the job is not yet in a state that allows it */
+	RPC_ERROR_LOSES_CHECKPOINT, /* a conflict, unless the caller gives up the checkpoint */
 	RPC_ERROR_KIND_COUNT,
 };
 

@@ -70,7 +70,8 @@ void api_release_input(struct api_call *call)
 static API_SCHEMA(error_detail_schema, "ErrorDetail", NULL,
 		  FIELD("code", STRING, "The kind of error, such as not_found", .required = true),
 		  FIELD("message", STRING, "For people; do not parse it", .required = true),
-		  FIELD("field", STRING, "The invalid field, parameter or header",
+		  FIELD("field", STRING,
+			"The field, parameter or header that is invalid, or has to be set",
 			.omit_null = true));
 
 API_SCHEMA(api_error_schema, "Error", NULL,
@@ -137,8 +138,10 @@ static unsigned http_status(const struct rpc_response *response)
 bool api_fail_rpc(struct api_call *call, const struct rpc_response *response)
 {
 	struct bytes message = response->error.len ? response->error : BYTES("the request failed");
+	const char *field =
+		response->kind == RPC_ERROR_LOSES_CHECKPOINT ? "discard_checkpoint" : NULL;
 
-	return api_fail(call, http_status(response), NULL, "%.*s", BYTES_ARG(message));
+	return api_fail(call, http_status(response), field, "%.*s", BYTES_ARG(message));
 }
 
 bool api_fail_bad_response(struct api_call *call)

@@ -392,19 +392,19 @@ static const char *action_warning(const struct director *d, const struct job_vie
 	return NULL;
 }
 
-/* Returns NULL, or why the job cannot run again without losing work. */
-static const char *check_checkpoint(const struct director *d, const struct job_view *view,
-				    const struct job_action_request *args)
+#define CHECKPOINT_REFUSAL                                                                         \
+	"its latest checkpoint is damaged, or has no room; `witan why` says which. To go on "      \
+	"without it, add --discard-checkpoint to `witan job resume`, `retry` or `rerun`, or "      \
+	"discard_checkpoint=true in the API"
+
+static bool would_lose_checkpoint(const struct director *d, const struct job_view *view,
+				  const struct job_action_request *args)
 {
 	const bool resumes = args->action == JOB_ACTION_RESUME && !job_is_array(&view->job);
 	const bool retries = args->action == JOB_ACTION_RETRY && !is_cancelled_element(&view->job);
 
-	if (!(resumes || retries) || args->discards_checkpoint ||
-	    !checkpoint_retry_gives_up(d, view->entry, &view->job))
-		return NULL;
-	return "its latest checkpoint is damaged, or has no room; `witan why` says which. To go on "
-	       "without it, add --discard-checkpoint to `witan job resume`, `retry` or `rerun`, or "
-	       "discard_checkpoint=true in the API";
+	return (resumes || retries) && !args->discards_checkpoint &&
+	       checkpoint_retry_gives_up(d, view->entry, &view->job);
 }
 
 static void run_action(struct director *d, struct job_view *view,
@@ -420,8 +420,11 @@ static void run_action(struct director *d, struct job_view *view,
 		reply_ok_with_warning(d, reply, warning);
 		return;
 	}
-	if (!reason)
-		reason = check_checkpoint(d, view, args);
+	if (!reason && would_lose_checkpoint(d, view, args)) {
+		reply_refuse_as(d, reply, EXIT_ERROR, RPC_ERROR_LOSES_CHECKPOINT,
+				CHECKPOINT_REFUSAL);
+		return;
+	}
 	if (!reason && args->action == JOB_ACTION_RETRY && refuse_over_limit(d, entry, job, reply))
 		return;
 	if (!reason)

@@ -7,7 +7,6 @@ import { mayManage } from '../lib/session.js';
 import { retryElementsButton } from './bulk-actions.js';
 import { button } from './button.js';
 import { confirmAction } from './dialog.js';
-import { notice } from './status.js';
 import { toast } from './toast.js';
 /** @import { ApiError } from '../lib/api.js' */
 /** @import { JobDetail, Step } from '../lib/cluster.js' */
@@ -59,17 +58,14 @@ async function perform(job, action, { query, body } = {}) {
 }
 
 /**
- * Retry or resume a job. If that is refused and a checkpoint may be the cause, ask whether to give it up.
+ * Retry or resume a job. If that would lose its checkpoint, ask whether to give it up.
  * @type {(job: JobDetail, action: string) => Promise<void>}
  */
 async function continueJob(job, action) {
   try {
     await perform(job, action);
   } catch (caught) {
-    const { status, message } = /** @type {ApiError} */ (caught);
-    // Only an array's elements have a reason.
-    const mayLackCheckpoint = job.array ? job.checkpoint : job.checkpoint_reason;
-    if (status !== 409 || !mayLackCheckpoint) throw caught;
+    if (/** @type {ApiError} */ (caught).field !== 'discard_checkpoint') throw caught;
     const verb = capitalize(action);
     confirmAction({
       title: `${verb} ${jobTitle(job)} without the latest checkpoint?`,
@@ -78,7 +74,6 @@ async function continueJob(job, action) {
         job.array ? 'An element whose checkpoint cannot be stored' : 'The job',
         ' continues from its previous checkpoint, or starts over. The work since then is lost.',
       ],
-      fields: notice('warn', `The director has refused to ${action} it: ${message}`),
       label: `Discard and ${action}`,
       danger: true,
       submit: () => perform(job, action, { query: { discard_checkpoint: 'true' } }),
@@ -118,7 +113,7 @@ export function skipButton(job, step, steps) {
   async function submit() {
     await perform(job, 'skip', { body: { step: name } });
     // A failed job stays so after a skip, unless that was its last step.
-    if (retries && FAILED.includes((await get(apiUrl(['jobs', job.id]))).state)) await perform(job, 'retry');
+    if (retries && FAILED.includes((await get(apiUrl(['jobs', job.id]))).state)) await continueJob(job, 'retry');
   }
   const ask = () => confirmAction({ title: `${label}?`, text, label: 'Skip step', danger: true, submit });
   return step.skippable && button('Skip', ask, { label });
