@@ -1,7 +1,7 @@
 // Downloading and deleting result files. Incomplete results are saved only after the user has seen what they lack.
 import { apiUrl, download, getBytes, send } from '../lib/api.js';
 import { h } from '../lib/dom.js';
-import { capitalize, number } from '../lib/format.js';
+import { number } from '../lib/format.js';
 import { jobTitle } from '../lib/job.js';
 import { button } from './button.js';
 import { confirmAction } from './dialog.js';
@@ -15,6 +15,9 @@ import { toast } from './toast.js';
 
 const TAR_HEADER_BYTES = 512;
 const WARNINGS_SHOWN_MAX = 5;
+
+/** The last job whose results were downloaded without a check. */
+let uncheckedJobId = '';
 
 /** @param {JobDetail} job */
 const filesPath = ({ id }) => ['jobs', id, 'files'];
@@ -51,7 +54,7 @@ async function readWarnings(job) {
 
 /** @param {Warning[]} warnings */
 function summarize(warnings) {
-  const lines = warnings.slice(0, WARNINGS_SHOWN_MAX).map(({ message }) => capitalize(message));
+  const lines = warnings.slice(0, WARNINGS_SHOWN_MAX).map(({ message }) => message);
   if (warnings.length > lines.length) lines.push(`${number(warnings.length - lines.length)} more are not shown`);
   return lines;
 }
@@ -69,18 +72,23 @@ function offerIncomplete(job, losses) {
 }
 
 /**
- * The check reads all the results, so the download of a job that has succeeded does not wait for it. If
- * something is missing after all, that download breaks off, and the check says why.
+ * The check costs as much as a download. A job that has succeeded does not wait for it, because its download
+ * breaks off if something is missing after all. With one archive, the check could only say why that happened,
+ * so it is left until the user tries again.
  * @type {(job: JobDetail) => Promise<void>}
  */
 async function downloadResults(job) {
   const page = location.hash;
-  const hasStarted = Boolean(job.succeeded) && await tryDownloadWhole(job);
+  const hasStarted = Boolean(job.succeeded) && job.id !== uncheckedJobId && await tryDownloadWhole(job);
+  if (hasStarted && !job.array && job.step_count === 1) {
+    uncheckedJobId = job.id;
+    return;
+  }
   const warnings = await readWarnings(job);
   const losses = warnings.filter(({ incomplete }) => incomplete);
   if (losses.length === 0) {
     if (!hasStarted) await downloadWhole(job);
-    if (warnings.length > 0) toast('warn', summarize(warnings).join('. '));
+    if (warnings.length > 0) toast('warn', summarize(warnings).join('; '));
   } else if (location.hash === page) {
     offerIncomplete(job, losses);
   } else {
