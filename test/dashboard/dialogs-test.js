@@ -21,6 +21,8 @@ const picture = (name) => process.env.DASHBOARD_PICTURES && page.screenshot({ pa
 
 let downloadCount = 0;
 page.on('download', () => downloadCount++);
+let dryRunCount = 0;
+page.on('request', (request) => request.url().includes('dry_run') && dryRunCount++);
 
 /** The names in the archive that `action` downloads, from a URL that contains `query`. */
 async function downloadedNames(action, query = '') {
@@ -125,12 +127,16 @@ await test('a job that has not left a result file has failed, and its other file
   await ui.visit(`/jobs/${await reach(id, 'failed')}`);
   await ui.see(/left no file for absent\.txt/);
   assert.deepEqual(await page.locator('.page-header .badge').allTextContents(), ['Failed']);
+  await ui.see('but the job failed: it left no file for absent.txt', 'table');
   await picture('missing');
   assert.deepEqual(await downloadDespite('absent.txt'), ['here', 'witan-warnings.json']);
   const whole = await submit('whole', 'touch here', '--download', 'here', '--download-optional', 'absent.txt');
   await ui.visit(`/jobs/${await reach(whole, 'done')}`);
   await ui.see('No output.');
   assert.deepEqual(await page.locator('.page-header .badge').allTextContents(), ['Succeeded']);
+  const before = dryRunCount;
+  assert.deepEqual(await downloadedNames(() => ui.click('Download files')), ['here']);
+  assert.equal(dryRunCount, before);
 });
 
 await test('a failed job’s whole results are downloaded without a question', async () => {
@@ -164,6 +170,8 @@ await test('a download that breaks off says why', async () => {
   const archive = await archiveOf(single);
   writeFileSync(archive, readFileSync(archive).fill(0, 2_500_000, 2_500_100));
   await ui.visit(`/jobs/${single}`);
+  const [broken] = await Promise.all([page.waitForEvent('download'), ui.click('Download files')]);
+  assert.notEqual(await broken.failure(), null);
   await ui.click('Download files');
   await ui.see('damaged', '.toasts');
 }, /409|net::ERR_/);
@@ -189,6 +197,19 @@ await test('a checkpoint that cannot be stored is discarded only after a questio
     await ui.confirm('Discard and retry');
     await reach(id, 'done');
   }
+}, /409/);
+
+await test('no other refusal leads to the question about a checkpoint', async () => {
+  const array = await submit('shelved', 'false', '--checkpoint', 'state', '--array', '1-2');
+  await ui.visit(`/jobs/${await reach(array, 'failed')}`);
+  await page.route('**/retry', async (route) => {
+    await witan('job', 'archive', array);
+    await route.continue();
+  }, { times: 1 });
+  const [refusal] = await Promise.all([page.waitForResponse('**/retry'), ui.click('Retry')]);
+  assert.equal(refusal.status(), 409);
+  await ui.see((await refusal.json()).error.message, '.toasts');
+  assert.equal(await page.locator('dialog').count(), 0);
 }, /409/);
 
 await test('the form refuses two files of one name', async () => {

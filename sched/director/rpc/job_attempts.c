@@ -1,6 +1,8 @@
 /* The getter of the attempt columns. */
 #include "sched/director/rpc/job_attempts.h"
 
+#include <stdio.h>
+
 #include "core/base/minmax.h"
 #include "sched/api/usage.h"
 #include "sched/director/control/context.h"
@@ -9,10 +11,23 @@
 #include "sched/job/end_cause.h"
 #include "sched/job/parallel_steps.h"
 
+#define NOTE_PREFIX "but the job failed: "
+
 struct attempt_row {
 	const struct director *d;
 	struct past_attempt attempt; /* ended_us is 0 while it runs */
+	const char *missing_output;  /* the job's reason, if it failed after this success */
 };
+
+static struct listing_cell note_cell(struct buffer *scratch, const struct attempt_row *row)
+{
+	char note[JOB_REASON_MAX + sizeof(NOTE_PREFIX)];
+
+	if (!row->missing_output)
+		return cell_nil();
+	snprintf(note, sizeof(note), NOTE_PREFIX "%s", row->missing_output);
+	return cell_text(scratch, note);
+}
 
 static struct listing_cell attempt_cell(struct buffer *scratch, const void *data, uint32_t column)
 {
@@ -40,6 +55,8 @@ static struct listing_cell attempt_cell(struct buffer *scratch, const void *data
 			       cell_number((uint64_t)attempt->exit_code));
 	case ATTEMPT_COLUMN_WORKER_ID:
 		return cell_id(scratch, attempt->worker);
+	case ATTEMPT_COLUMN_NOTE:
+		return note_cell(scratch, row);
 	}
 	return cell_nil();
 }
@@ -143,8 +160,14 @@ void job_attempts_listing(const struct director *d, const struct rpc_request *re
 	struct attempt_row running = {.d = d};
 
 	listing_init_view(listing, &attempt_view, request, FRAME_MAX / 2);
-	for (uint32_t i = 0; i < count; i++)
-		listing_add_row(listing, attempt_cell, &(struct attempt_row){d, past[i]});
+	for (uint32_t i = 0; i < count; i++) {
+		struct attempt_row row = {.d = d, .attempt = past[i]};
+
+		if (i + 1 == count && past[i].cause == ATTEMPT_SUCCEEDED &&
+		    job->end_reason == END_REASON_MISSING_OUTPUT)
+			row.missing_output = job->reason;
+		listing_add_row(listing, attempt_cell, &row);
+	}
 	for (; entry; entry = entry->next_step)
 		if (job_attempts_running(entry, job, &running.attempt))
 			listing_add_row(listing, attempt_cell, &running);

@@ -33,7 +33,8 @@ export function jobAttempts(job) {
     columns: [
       ['Attempt', ({ attempt, step }) =>
         [h('strong', {}, attempt), job.step_count > 1 && h('small', {}, `Step ${step}`)]],
-      ['Result', ({ cause }) => badge(cause ? CAUSES[cause] ?? cause : 'running')],
+      ['Result', ({ cause, note }) =>
+        [badge(cause ? CAUSES[cause] ?? cause : 'running'), note && h('small', {}, note)]],
       ['Worker', ({ worker, worker_id: id }) => workerLink(worker, id)],
       ['Started', (row) => relativeTime(row.started_at)],
       ['Duration', ({ duration_ms: ms }) => ms !== null && duration(ms)],

@@ -45,7 +45,7 @@ import { live } from './live.js';
  *   submitted_at: string, array: JobArray?, array_id: string?, array_index: number?,
  *   kind: string?, line: string?, number: number?, account: string?, group: string?}} Job
  * @typedef {Job & {signal: number?, cpu_time_ms: number?, peak_memory_bytes: number?, download: string?,
- *   results: string?, results_expire_at: string?, checkpoint: string?,
+ *   results: string?, results_expire_at: string?,
  *   checkpoint_attempt: number?, checkpoint_bytes: number?, checkpoint_reason: string?,
  *   replication: string?, replication_reason: string?, expected_start_at: string?, start_is_estimate: boolean?,
  *   service: string?, attributes: Record<string, string>, actions: string[], columns: string[]?,
@@ -69,7 +69,7 @@ import { live } from './live.js';
  * @typedef {{time: string, user: string?, uid: number, node: string?, action: string,
  *   detail: string?}} AuditRecord
  * @typedef {{attempt: number, step: number, worker: string?, worker_id: string?, started_at: string?,
- *   duration_ms: number?, cause: string?, exit_code: number?}} Attempt
+ *   duration_ms: number?, cause: string?, exit_code: number?, note: string?}} Attempt
  * @typedef {{state: 'reserved' | 'running' | 'ended', job_id: string, name: string, array_index: number?,
  *   owner: string, worker_id: string, attempt: number?, step: number?, start_at: string, end_at: string?,
  *   cause: string?, worker_percent?: number?}} Activity
