@@ -197,6 +197,7 @@ struct event {
 			bool clean;         /* it wrote nothing, and its directory was recycled */
 			bool output_lost;   /* some output could not be written to disk */
 			uint8_t file_fault; /* an enum file_fault, from its supervisor */
+			uint8_t data_loss;  /* an enum data_loss, likewise */
 			bool lost;          /* its parent, the launcher, went away */
 		} exited;
 	};

@@ -154,7 +154,7 @@ struct job_status {
 static inline bool job_status_lacks_output(const struct job_status *status)
 {
 	return status->state == JOB_FAILED && status->exit_code == EXIT_RUN_FAILED &&
-	       status->reason[0] != '\0';
+	       status->reason[0] != '\0' && status->end_reason != END_REASON_DATA_LOSS;
 }
 
 /* Whether its command has failed by itself, perhaps because it could not read standard input. */

@@ -42,7 +42,7 @@ enum end_cause job_end_cause(const struct job *job)
 	/* The director's code and the worker's. A command that exits with one leaves no reason. */
 	const bool has_own_code = job->exit_code == EXIT_RUN_FAILED || job->exit_code == CODE_LOST;
 
-	if (is_bare_status && has_own_code && job->end_reason != END_REASON_NONE &&
+	if (is_bare_status && has_own_code && !end_reason_is_own_exit(job->end_reason) &&
 	    job->end_reason != END_REASON_FILLED_DISK)
 		return END_CAUSE_WORKER;
 	return cause_rule(cause)->end_cause;
@@ -53,5 +53,5 @@ enum end_cause job_end_cause(const struct job *job)
 bool report_ended_by_itself(const struct attempt_report *report)
 {
 	return report->code == 0 ||
-	       (report->end_reason == END_REASON_NONE && report->code != CODE_TERMINATED);
+	       (end_reason_is_own_exit(report->end_reason) && report->code != CODE_TERMINATED);
 }

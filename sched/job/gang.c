@@ -106,7 +106,7 @@ void gang_terminate(struct job *job, enum job_state state, struct parallel_buffe
 static void describe_failure(struct job *job, const struct job *view)
 {
 	/* For these, a client names the task from the step results. */
-	if (view->end_reason == END_REASON_NONE || view->end_reason == END_REASON_TIMEOUT ||
+	if (end_reason_is_own_exit(view->end_reason) || view->end_reason == END_REASON_TIMEOUT ||
 	    view->end_reason == END_REASON_OUT_OF_MEMORY || view->end_reason == END_REASON_SHORTAGE)
 		job_copy_reason(job, view);
 	else
@@ -239,11 +239,12 @@ static void merge_view(struct job *job, struct parallel_step *tasks, const struc
 		job->restart_pending = true;
 		describe_failure(job, view);
 		job->exit_code = EXIT_RUN_FAILED;
-	} else if (job->state == JOB_FAILING && job->end_reason == END_REASON_NONE && was_short) {
+	} else if (job->state == JOB_FAILING && end_reason_is_own_exit(job->end_reason) &&
+		   was_short) {
 		/* A task that noticed this may have reported first. */
 		job->restart_pending = job_restarts_after_shortage(job);
 		describe_failure(job, view);
-	} else if (job->state == JOB_FAILING && job->end_reason == END_REASON_NONE &&
+	} else if (job->state == JOB_FAILING && end_reason_is_own_exit(job->end_reason) &&
 		   view->end_reason == END_REASON_OUT_OF_MEMORY) {
 		describe_failure(job, view); /* a task that noticed this may have reported first */
 	} else if ((is_interrupted || has_timed_out) && view->exit_code != 0 &&

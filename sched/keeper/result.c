@@ -4,6 +4,7 @@
 #include <sys/wait.h>
 
 #include "core/base/text.h"
+#include "core/proto/rpc.h"
 #include "sched/keeper/internal.h"
 #include "sched/proto/end_reason.h"
 
@@ -46,6 +47,15 @@ static void record_output_loss(struct slot *slot)
 {
 	slot_set_reason(slot, END_REASON_OUTPUT_LOST, NULL);
 	slot->result.code = slot->result.code != 0 ? slot->result.code : CODE_OUTPUT_LOST;
+}
+
+static const char *describe_data_loss(const struct event *event)
+{
+	if (event->exited.data_loss == DATA_LOSS_INPUT)
+		return "it could not be given all of its standard input; its stderr says why";
+	if (event->exited.unpacked_directory)
+		return "its result files could not be packed; its stderr says why";
+	return "not all of its result files could be saved; its stderr says why";
 }
 
 void keeper_handle_exited(struct keeper *k, const struct event *event, struct outbox *outbox)
@@ -99,6 +109,8 @@ void keeper_handle_exited(struct keeper *k, const struct event *event, struct ou
 		record_output_loss(slot);
 	if ((event->exited.oom_killed || event->exited.is_short_of_memory) && !runs_again)
 		record_memory_kill(slot, event);
+	if (event->exited.data_loss != DATA_LOSS_NONE && slot->result.code == EXIT_RUN_FAILED)
+		slot_set_reason_once(slot, END_REASON_DATA_LOSS, describe_data_loss(event));
 	if (event->exited.awaits_packer)
 		slot_await_packer(slot);
 	else

@@ -29,7 +29,8 @@ struct status_page {
 	_Atomic uint8_t progress, fault, packing;
 	_Atomic uint8_t is_measured;
 	struct shared_bitmap missing, unwritten;
-	uint8_t reserved[40];
+	_Atomic uint8_t data_loss;
+	uint8_t reserved[39];
 };
 
 static struct status_page *own_page; /* a process has one attempt */
@@ -99,6 +100,12 @@ void supervisor_status_set_packing(enum packing_state packing)
 		own_page->packing = (uint8_t)packing;
 	else
 		end_mark_set_packing(packing);
+}
+
+void supervisor_status_set_data_loss(enum data_loss loss)
+{
+	if (own_page)
+		own_page->data_loss = (uint8_t)loss;
 }
 
 static void write_bitmap(struct shared_bitmap *shared, struct bytes bitmap)
@@ -176,14 +183,15 @@ struct supervisor_status status_reader_read(const struct status_reader *reader, 
 
 	if (!page || !page->is_attached)
 		return end_marks_read(stdout_fd);
-	return (struct supervisor_status){.progress =
-						  known_or_zero(page->progress, COMMAND_TIMED_OUT),
-					  .fault = known_or_zero(page->fault, START_FAULT_SETUP),
-					  .packing = known_or_zero(page->packing, PACKING_DONE),
-					  .gaps = {.missing = read_bitmap(&page->missing),
-						   .is_incomplete = page->is_incomplete != 0,
-						   .is_measured = page->is_measured != 0,
-						   .unwritten = read_bitmap(&page->unwritten)}};
+	return (struct supervisor_status){
+		.progress = known_or_zero(page->progress, COMMAND_TIMED_OUT),
+		.fault = known_or_zero(page->fault, START_FAULT_SETUP),
+		.packing = known_or_zero(page->packing, PACKING_DONE),
+		.data_loss = known_or_zero(page->data_loss, DATA_LOSS_RESULTS),
+		.gaps = {.missing = read_bitmap(&page->missing),
+			 .is_incomplete = page->is_incomplete != 0,
+			 .is_measured = page->is_measured != 0,
+			 .unwritten = read_bitmap(&page->unwritten)}};
 }
 
 enum packing_state packing_outcome(enum packing_state reported, bool was_packer)

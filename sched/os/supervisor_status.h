@@ -8,6 +8,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "sched/proto/end_reason.h"
 #include "sched/proto/results/output_gaps.h"
 
 #define SUPERVISOR_STATUS_FD 30
@@ -39,6 +40,7 @@ struct supervisor_status {
 	enum command_progress progress;
 	enum start_fault fault;
 	enum packing_state packing;
+	enum data_loss data_loss;
 	struct output_gaps gaps; /* borrows from the reader's page */
 };
 
@@ -54,6 +56,7 @@ void supervisor_status_pass_on(void);
 void supervisor_status_set_progress(enum command_progress progress);
 void supervisor_status_set_fault(enum start_fault fault);
 void supervisor_status_set_packing(enum packing_state packing);
+void supervisor_status_set_data_loss(enum data_loss loss);
 void supervisor_status_set_gaps(struct output_gaps gaps);
 
 /* --- The keeper and the launcher --- */

@@ -51,8 +51,17 @@ enum end_reason {
 
 	/* Decided by the keeper: memory or a disk ran out, but not through this job alone. */
 	END_REASON_SHORTAGE,
+	/* With code 125: its supervisor could not pass on its input, or save its result files. */
+	END_REASON_DATA_LOSS,
 
 	END_REASON_COUNT,
+};
+
+/* What a supervisor tells the keeper about END_REASON_DATA_LOSS. The numbers must not change. */
+enum data_loss {
+	DATA_LOSS_NONE,
+	DATA_LOSS_INPUT,
+	DATA_LOSS_RESULTS,
 };
 
 /* A decoder accepts numbers below this, since a later release may add reasons. */
@@ -69,6 +78,12 @@ const char *end_reason_wire_text(enum end_reason reason);
 /* The text to show for a reason that the worker has acted on: a plain rewording, or `text` itself.
  * The result is safe to spool and to send to the director. It must not be sent to a keeper. */
 const char *end_reason_display_text(enum end_reason reason, const char *text);
+
+/* Whether nothing has stopped the attempt from outside, so that it counts by its exit status. */
+static inline bool end_reason_is_own_exit(enum end_reason reason)
+{
+	return reason == END_REASON_NONE || reason == END_REASON_DATA_LOSS;
+}
 
 /* Whether the attempt has no exit status that counts, through a fault of the cluster. */
 bool end_reason_is_lost(enum end_reason reason);

@@ -149,7 +149,10 @@ static int finish(const struct job_plan *plan, const struct file_steps *files,
 		return W_EXITCODE(128 + FILES_DAMAGE_SIGNAL, 0);
 	if (end.status == 0 && end.cause == STOP_WARNED)
 		return STATUS_TERMINATED;
-	return end.status == 0 && !has_all_results ? STATUS_FAILED : end.status;
+	if (end.status != 0 || has_all_results)
+		return end.status;
+	supervisor_status_set_data_loss(DATA_LOSS_RESULTS);
+	return STATUS_FAILED;
 }
 
 void supervise(const struct job_plan *plan, const struct file_steps *files)
@@ -193,8 +196,10 @@ void supervise(const struct job_plan *plan, const struct file_steps *files)
 		supervisor_status_set_progress(COMMAND_ENDED);
 	if (end.cause == STOP_WARNED && plan->files.checkpoint)
 		supervisor_status_set_progress(COMMAND_TIMED_OUT);
-	if (end.cause == STOP_INPUT_FAILED) /* what it has made of half its input is no result */
+	if (end.cause == STOP_INPUT_FAILED) { /* what it has made of half its input is no result */
 		supervisor_status_set_packing(PACKING_DONE);
+		supervisor_status_set_data_loss(DATA_LOSS_INPUT);
+	}
 	if (image)
 		attempt_image_refuse_joins(image);
 	else

@@ -454,6 +454,7 @@ static void take_supervisor_status(struct children *c, struct child *child, stru
 		out->exited.file_fault = FILE_FAULT_DAMAGED;
 	out->exited.setup_failed = out->exited.status != 0 && status.fault == START_FAULT_SETUP;
 	out->exited.has_timed_out = status.progress == COMMAND_TIMED_OUT;
+	out->exited.data_loss = (uint8_t)status.data_loss;
 	out->exited.missing_outputs = c->gaps.value.missing;
 	out->exited.has_incomplete_outputs = c->gaps.value.is_incomplete;
 	out->exited.unwritten_outputs = c->gaps.value.unwritten;

@@ -48,6 +48,12 @@ static enum err decode_report(const struct director *d, struct bytes body,
 	if (err == OK && out->end_reason == END_REASON_SHORTAGE &&
 	    !schema_upgrade_reached(d, SCHEMA_SHORTAGES))
 		out->end_reason = END_REASON_OTHER;
+	/* UPGRADE_FROM(0.6.0): it would take this reason for an error of the worker. */
+	if (err == OK && out->end_reason == END_REASON_DATA_LOSS &&
+	    !schema_upgrade_reached(d, SCHEMA_OUTPUT_VERDICT)) {
+		out->end_reason = END_REASON_NONE;
+		out->reason[0] = '\0';
+	}
 	return err;
 }
 
