@@ -553,13 +553,15 @@ static void describe_reboot(const struct worker_reboot *reboot, char out[WORKER_
 		 detail);
 }
 
-static const char *incompatibility(const struct worker_entry *worker)
+#define NEEDS_UPGRADE   "its witan version is too old for this cluster: upgrade it"
+#define OUTDATED_KEEPER "its keeper is outdated, and is replaced once its jobs have ended"
+
+static const char *incompatibility(const struct worker_table *table,
+				   const struct worker_entry *worker)
 {
 	if (worker->config_mismatch)
 		return worker->config_mismatch;
-	if (worker_entry_has_outdated_keeper(worker))
-		return "its keeper is outdated, and is replaced once its jobs have ended";
-	return "its witan version is too old for this cluster: upgrade it";
+	return worker->schema_version < table->schema_version ? NEEDS_UPGRADE : OUTDATED_KEEPER;
 }
 
 static void describe_status(const struct worker_table *table, const struct worker_entry *worker,
@@ -569,7 +571,7 @@ static void describe_status(const struct worker_table *table, const struct worke
 
 	out[0] = '\0';
 	if (status == WORKER_STATUS_INCOMPATIBLE)
-		snprintf(out, WORKER_ENTRY_REASON_MAX, "%s", incompatibility(worker));
+		snprintf(out, WORKER_ENTRY_REASON_MAX, "%s", incompatibility(table, worker));
 	else if (status == WORKER_STATUS_DISCONNECTED && worker_entry_is_too_old(worker))
 		snprintf(out, WORKER_ENTRY_REASON_MAX, "it runs %s, which is refused: upgrade it",
 			 worker->version);
@@ -717,6 +719,10 @@ const char *worker_entry_reject_reason(const struct worker_table *table,
 		return NULL;
 	if (status == WORKER_STATUS_INCOMPATIBLE && worker->config_mismatch)
 		return table->incompatible_reason;
+	if (status == WORKER_STATUS_INCOMPATIBLE)
+		return worker->schema_version < table->schema_version
+			       ? "incompatible (" NEEDS_UPGRADE ")"
+			       : "incompatible (" OUTDATED_KEEPER ")";
 	if (status == WORKER_STATUS_UNHEALTHY && worker->self_test_detail &&
 	    strstr(worker->self_test_detail, SELF_TEST_NO_ACCOUNTS))
 		return "unhealthy: " SELF_TEST_NO_ACCOUNTS;

@@ -12,6 +12,7 @@
 #include "sched/director/placement/placement.h"
 #include "sched/director/placement/result_room.h"
 #include "sched/director/placement/window_fit.h"
+#include "sched/state/schema_version.h"
 
 struct reason_buffer {
 	char *out; /* PLACEMENT_REASON_MAX bytes; longer text is truncated */
@@ -71,6 +72,9 @@ static const char *missing_feature(const struct worker_entry *worker,
 		return LACKS_IMAGE_WITH_FILES;
 	if (missing & EXEC_CAP_SUPERVISION)
 		return "lacks witan-image";
+	/* UPGRADE_FROM(0.6.0): only its workers are below this level. */
+	if ((missing & EXEC_CAP_INPUT) && worker->schema_version < SCHEMA_STANDARD_INPUT)
+		return "runs a witan version that is too old for this cluster: upgrade it";
 	if (missing & EXEC_CAP_INPUT)
 		return LACKS_INPUT;
 	return NULL;
