@@ -1,14 +1,15 @@
 /* The check before a start reads every member, and asks each scheduler for the level once. */
 #include "cli/client/peer_check.h"
 
-static bool fake_connect(struct remote *remote, const struct keyring *keyring, struct addr from,
-			 struct addr peer);
+static enum connect_result fake_open(struct remote *remote, const struct keyring *keyring,
+				     struct addr from, struct addr peer, int timeout_ms);
 static int fake_call(struct remote *remote, enum rpc_method method, struct id node,
 		     struct bytes arguments, int timeout_ms, struct buffer *body);
 
-#define peer_check_connect   fake_connect
+#define remote_open          fake_open
 #define remote_call          fake_call
 #define remote_close(remote) ((void)(remote))
+#include "cli/client/peer_check.c"   /* NOLINT(bugprone-suspicious-include) */
 #include "cli/setup/upgrade_check.c" /* NOLINT(bugprone-suspicious-include) */
 
 #include <setjmp.h>
@@ -34,13 +35,14 @@ struct fake_cluster {
 static struct fake_cluster cluster;
 static atomic_uint level_requests;
 
-static bool fake_connect(struct remote *remote, const struct keyring *keyring, struct addr from,
-			 struct addr peer)
+static enum connect_result fake_open(struct remote *remote, const struct keyring *keyring,
+				     struct addr from, struct addr peer, int timeout_ms)
 {
 	(void)keyring;
 	(void)from;
+	(void)timeout_ms;
 	remote->addr = peer;
-	return true;
+	return CONNECT_OK;
 }
 
 static const char *member_text(uint32_t member, enum member_column column)
