@@ -140,22 +140,18 @@ bool shortage_prefer_growers(const struct shortage *shortage, const struct short
 			     uint32_t count, bool *is_preferred)
 {
 	const struct totals totals = add_up(jobs, count);
-	const bool is_from_jobs = explains(totals.growth, shortage->lost);
 
-	if (!is_from_jobs && totals.growth > shortage->lost / 3)
+	if (!explains(totals.growth, shortage->lost) || totals.held < shortage->held_by_others)
 		return false;
-	for (uint32_t i = 0; i < count; i++)
-		is_preferred[i] = false;
-	if (!is_from_jobs || totals.held < shortage->held_by_others)
-		return true;
 	const struct shortage_job *fastest = &jobs[totals.fastest];
 	const uint64_t min_growth = fastest->growth / SUBSTITUTE_DIVISOR;
 
 	if (totals.held - fastest->held < shortage->margin)
-		return true; /* there is no neighbour to protect */
+		return false; /* there is no neighbour to protect */
 	for (uint32_t i = 0; i < count; i++)
 		is_preferred[i] = is_repeatable_grower(&jobs[i], min_growth);
-	if (find_fastest_repeatable(jobs, count, min_growth) == NO_JOB)
-		is_preferred[totals.fastest] = !fastest->is_reserved;
-	return true;
+	if (find_fastest_repeatable(jobs, count, min_growth) != NO_JOB)
+		return true;
+	is_preferred[totals.fastest] = !fastest->is_reserved;
+	return !fastest->is_reserved;
 }

@@ -50,7 +50,6 @@ struct shortage_decision shortage_decide(const struct shortage *shortage,
 bool shortage_is_from_job(const struct shortage *shortage, const struct shortage_job *jobs,
 			  uint32_t count, uint32_t index);
 /* For memory that is falling, and may run out before the next decision. Sets `is_preferred[i]` for the
- * growing jobs that the kernel is to kill before any other, and clears it for the rest. Returns false, and
- * changes nothing, if the jobs' part in the loss is unclear. */
+ * growing jobs that the kernel is to kill before any other. Returns false if there is none. */
 bool shortage_prefer_growers(const struct shortage *shortage, const struct shortage_job *jobs,
 			     uint32_t count, bool *is_preferred);

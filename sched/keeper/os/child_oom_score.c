@@ -58,6 +58,26 @@ bool process_was_killed(int32_t pid)
 	       strtoull(strchr(line, ':') + 1, NULL, 16) & (UINT64_C(1) << (SIGKILL - 1));
 }
 
+void children_count_mapped_memory(struct children *c)
+{
+	const uint32_t tree_count = children_list_trees(c);
+	struct procfs_snapshot processes;
+	struct child *child;
+
+	LIST_FOREACH (child, &c->running, link) {
+		child->oom_preference.earlier_mapped = child->oom_preference.mapped;
+		child->oom_preference.mapped = 0;
+	}
+	process_trees_sample(c->trees, tree_count, &processes);
+	for (uint32_t i = 0; i < processes.count; i++) {
+		child = processes.items[i].mark;
+		if (child != NULL)
+			child->oom_preference.mapped +=
+				process_memory_mapped(processes.items[i].pid);
+	}
+	procfs_snapshot_fini(&processes);
+}
+
 static void note_raised_process(struct oom_preference *preference,
 				const struct procfs_process *process)
 {
@@ -68,13 +88,10 @@ static void note_raised_process(struct oom_preference *preference,
 }
 
 /* Returns whether it has changed the score. */
-static bool update_process(struct oom_preference *preference, const struct procfs_process *process,
-			   int own_score)
+static bool raise_process(struct oom_preference *preference, const struct procfs_process *process,
+			  int own_score)
 {
 	const int score = read_score(process->pid);
-
-	if (!preference->is_wanted)
-		return score == RAISED_SCORE && write_score(process->pid, own_score);
 	const bool has_changed = score == own_score && write_score(process->pid, RAISED_SCORE);
 
 	if (has_changed || score >= RAISED_SCORE)
@@ -83,7 +100,7 @@ static bool update_process(struct oom_preference *preference, const struct procf
 }
 
 /* Returns whether it has changed a score. */
-static bool update_processes(struct children *c, int own_score)
+static bool update_processes(struct children *c, int own_score, uint64_t now_us)
 {
 	const uint32_t tree_count = children_list_trees(c);
 	struct procfs_snapshot processes;
@@ -94,28 +111,28 @@ static bool update_processes(struct children *c, int own_score)
 		child->oom_preference.largest_size = 0;
 	process_trees_sample(c->trees, tree_count, &processes);
 	for (uint32_t i = 0; i < processes.count; i++) {
-		child = processes.items[i].mark;
-		if (child != NULL &&
-		    (child->oom_preference.is_wanted || child_has_raised_score(child)))
-			has_changed |= update_process(&child->oom_preference, &processes.items[i],
-						      own_score);
+		const struct procfs_process *process = &processes.items[i];
+
+		child = process->mark;
+		if (child == NULL)
+			continue;
+		if (now_us < child->oom_preference.until_us)
+			has_changed |= raise_process(&child->oom_preference, process, own_score);
+		else if (child_has_raised_score(child) && read_score(process->pid) == RAISED_SCORE)
+			has_changed |= write_score(process->pid, own_score);
 	}
 	procfs_snapshot_fini(&processes);
 	return has_changed;
 }
 
-void children_update_oom_scores(struct children *c)
+void children_update_oom_scores(struct children *c, uint64_t now_us)
 {
 	const int own_score = read_score(getpid());
-	struct child *child;
 
 	if (own_score >= RAISED_SCORE)
 		return;
 	/* A process that is forked during a scan may inherit the old score. */
 	for (uint32_t i = 0; i < UPDATE_SCANS_MAX; i++)
-		if (!update_processes(c, own_score))
+		if (!update_processes(c, own_score, now_us))
 			break;
-	LIST_FOREACH (child, &c->running, link)
-		if (!child->oom_preference.is_wanted)
-			child->oom_preference.largest_pid = 0;
 }

@@ -28,7 +28,7 @@
 #define STEP_DIVISOR    4u /* of the free memory; a step is at least the margin */
 #define RETRY_DIVISOR   8u /* of the margin; after such a loss, the keeper decides again */
 #define NEARLY_DIVISOR  4u
-#define PREFERENCE_US   SECOND_US        /* a job that has not grown for so long is steady again */
+#define PREFERENCE_US   (2 * SECOND_US)  /* a job that has not grown for so long is steady again */
 #define SHORT_JOB_US    UINT64_C(20000)  /* it can leave little, and should not pay for a check */
 #define RESCAN_US       (10 * SECOND_US) /* a cgroup's limit can change */
 
@@ -234,100 +234,143 @@ static uint64_t read_job_kills(struct children *c, const struct child *child)
 	return memory_count_own_oom_kills(cgroup);
 }
 
+/* Returns the number of kills since the last call that may have hit this job. */
+static uint64_t check_for_kills(struct children *c, struct child *child)
+{
+	struct oom_preference *preference = &child->oom_preference;
+	const bool was_gone = process_was_killed(preference->largest_pid);
+	const uint64_t kills = read_job_kills(c, child);
+
+	if (kills == OOM_KILLS_UNKNOWN || kills <= preference->seen_kills) {
+		/* The kernel counts a kill before it sends the signal, so this was none. */
+		if (was_gone)
+			preference->largest_pid = child->tree.leader;
+		return 0;
+	}
+	const uint64_t new_kills = kills - preference->seen_kills;
+
+	preference->seen_kills = kills;
+	preference->has_new_kill = true;
+	preference->has_lost_largest = process_was_killed(preference->largest_pid);
+	return new_kills;
+}
+
 /* The kernel kills one process. A job whose score we have raised must not go on without that one, or a
  * pipeline would succeed with part of its data. The victim is the largest process of such a job. Where
  * jobs share a cgroup and those processes do not account for the kills, all such jobs are stopped. */
 static void stop_kernel_victims(struct children *c, uint64_t now_us)
 {
-	uint64_t most_kills = 0, victim_count = 0;
+	uint64_t kills = 0, victim_count = 0;
 	struct child *child;
 
-	if (c->memory.preferences_end_us == 0)
+	if (!c->memory.has_raised_scores)
 		return;
 	LIST_FOREACH (child, &c->running, link) {
-		struct oom_preference *preference = &child->oom_preference;
-
-		preference->has_new_kill = preference->has_lost_largest = false;
-		if (!child_has_raised_score(child))
+		child->oom_preference.has_new_kill = child->oom_preference.has_lost_largest = false;
+		if (!child_has_raised_score(child) || child->was_killed ||
+		    child->is_short_of_memory)
 			continue;
-		const uint64_t kills = read_job_kills(c, child);
-
-		if (kills == OOM_KILLS_UNKNOWN || kills <= preference->seen_kills)
-			continue;
-		most_kills = max_u64(most_kills, kills - preference->seen_kills);
-		preference->seen_kills = kills;
-		preference->has_new_kill = true;
-		preference->has_lost_largest = process_was_killed(preference->largest_pid);
-		victim_count += preference->has_lost_largest;
+		kills = max_u64(kills, check_for_kills(c, child));
+		victim_count += child->oom_preference.has_lost_largest;
 	}
-	const bool stops_all = c->memory.slots_have_controller || victim_count < most_kills;
+	const bool stops_all = c->memory.slots_have_controller || victim_count < kills;
 
 	LIST_FOREACH (child, &c->running, link) {
 		const struct oom_preference *preference = &child->oom_preference;
 
-		if (preference->has_new_kill && (preference->has_lost_largest || stops_all) &&
-		    !child->was_killed && !child->is_short_of_memory)
+		if (preference->has_new_kill && (preference->has_lost_largest || stops_all))
 			stop_job(c, child, child->explains_shortage, now_us);
 	}
 }
 
 /* A job's score is raised only if a kill of one of its processes would be noticed. */
-static void prefer_job(struct children *c, struct child *child)
+static void prefer_job(struct children *c, struct child *child, uint64_t now_us)
 {
 	struct oom_preference *preference = &child->oom_preference;
 
 	if (!child_has_raised_score(child))
 		preference->seen_kills = read_job_kills(c, child);
-	preference->is_wanted = preference->seen_kills != OOM_KILLS_UNKNOWN;
+	if (preference->seen_kills == OOM_KILLS_UNKNOWN)
+		return;
+	preference->until_us = now_us + PREFERENCE_US;
+	c->memory.has_raised_scores = true;
 }
 
-/* A job that is being stopped remains the best choice. */
-static void clear_preferences(struct children *c)
+/* The sampler's figures are too late on a busy machine, so this goes by the kernel's counters. */
+static void prefer_growers(struct children *c, struct memory_headroom headroom, uint64_t now_us)
+{
+	struct evidence e;
+
+	evidence_init(&e, c, headroom);
+	bool *is_preferred = must_calloc(e.count + 1, sizeof(bool));
+	uint64_t held = 0;
+
+	for (uint32_t i = 0; i < e.count; i++) {
+		const struct oom_preference *preference = &e.children[i]->oom_preference;
+
+		e.jobs[i].held = max_u64(e.jobs[i].held, preference->mapped);
+		e.jobs[i].growth = memory_subtract(preference->mapped, preference->earlier_mapped);
+		held += e.jobs[i].held;
+	}
+	e.shortage.lost = c->memory.counted_free - headroom.bytes;
+	e.shortage.held_by_others = memory_subtract(headroom.limit, headroom.bytes + held);
+	const bool has_any = shortage_prefer_growers(&e.shortage, e.jobs, e.count, is_preferred);
+
+	for (uint32_t i = 0; has_any && i < e.count; i++) {
+		if (is_preferred[i])
+			prefer_job(c, e.children[i], now_us);
+		else if (e.jobs[i].runs_once)
+			e.children[i]->oom_preference.until_us = 0;
+	}
+	free(is_preferred);
+	evidence_fini(&e);
+}
+
+static void apply_preferences(struct children *c, uint64_t now_us)
 {
 	struct child *child;
 
-	LIST_FOREACH (child, &c->running, link)
-		if (!child->is_short_of_memory)
-			child->oom_preference.is_wanted = false;
-}
-
-static void end_preferences(struct children *c)
-{
-	clear_preferences(c);
-	children_update_oom_scores(c);
-	c->memory.preferences_end_us = 0;
-}
-
-static void prefer_growers(struct children *c, const struct evidence *e, uint64_t now_us)
-{
-	bool *is_preferred = must_calloc(e->count + 1, sizeof(bool));
-	bool has_any = false;
-
-	if (shortage_prefer_growers(&e->shortage, e->jobs, e->count, is_preferred)) {
-		clear_preferences(c);
-		for (uint32_t i = 0; i < e->count; i++) {
-			if (is_preferred[i])
-				prefer_job(c, e->children[i]);
-			has_any |= is_preferred[i];
-		}
-		if (has_any)
-			c->memory.preferences_end_us = now_us + PREFERENCE_US;
+	children_update_oom_scores(c, now_us);
+	stop_kernel_victims(c, now_us); /* a restored job may have been hit until now */
+	c->memory.has_raised_scores = false;
+	LIST_FOREACH (child, &c->running, link) {
+		if (now_us >= child->oom_preference.until_us)
+			child->oom_preference.largest_pid = 0;
+		c->memory.has_raised_scores |= child_has_raised_score(child);
 	}
-	free(is_preferred);
+}
+
+/* Growth counts from the previous reading of the counters. They are read only while memory could run out
+ * within a second. */
+static void steer_kernel(struct children *c, struct memory_headroom headroom, uint64_t now_us)
+{
+	struct memory_watch *watch = &c->memory;
+	const uint64_t step = headroom.margin / 2;
+	const bool is_near = headroom.bytes <= BYTES_PER_US * INTERVAL_MAX_US;
+	const bool has_fallen = headroom.bytes + step <= watch->counted_free;
+	const bool has_risen = headroom.bytes >= watch->counted_free + step;
+
+	if (!has_fallen && !has_risen && now_us < watch->counted_us + INTERVAL_MAX_US)
+		return;
+	if (is_near)
+		children_count_mapped_memory(c);
+	if (is_near && has_fallen)
+		prefer_growers(c, headroom, now_us);
+	if (watch->has_raised_scores)
+		apply_preferences(c, now_us);
+	watch->counted_free = is_near ? headroom.bytes : 0;
+	watch->counted_us = now_us;
 }
 
 /* --- Marks and decisions --- */
 
 /* A job that the kernel has killed can no longer be measured, so the verdict is prepared while memory
  * is falling. Only what the jobs hold by then is taken to be theirs. */
-static void note_cause(struct children *c, struct memory_headroom headroom, bool is_current,
-		       uint64_t now_us)
+static void note_cause(struct children *c, struct memory_headroom headroom)
 {
 	struct evidence e;
 
 	evidence_init(&e, c, headroom);
-	if (is_current && e.shortage.lost > headroom.margin / 2)
-		prefer_growers(c, &e, now_us);
 	e.shortage.held_by_others += headroom.bytes;
 	for (uint32_t i = 0; i < e.count; i++) {
 		struct child *child = e.children[i];
@@ -345,14 +388,13 @@ static struct memory_headroom measure_jobs(struct children *c, enum memory_walk 
 					   uint64_t now_us)
 {
 	struct memory_watch *watch = &c->memory;
-	const bool is_current = usage_sampler_refresh(c->sampler, walk, MEASURE_WAIT_US);
+
+	(void)usage_sampler_refresh(c->sampler, walk, MEASURE_WAIT_US);
 	const struct memory_headroom headroom = read_headroom(watch);
 
-	stop_kernel_victims(c, now_us); /* before their verdicts and processes are replaced */
+	stop_kernel_victims(c, now_us); /* before their verdicts are replaced */
 	if (headroom.bytes < watch->measured_free)
-		note_cause(c, headroom, is_current, now_us);
-	if (watch->preferences_end_us != 0)
-		children_update_oom_scores(c);
+		note_cause(c, headroom);
 	watch->measured_free = headroom.bytes;
 	return headroom;
 }
@@ -431,11 +473,10 @@ void children_check_shortage(struct children *c, uint64_t now_us)
 	if (!watch->slots_have_controller)
 		count_inherited_kills(c, now_us);
 	stop_kernel_victims(c, now_us);
-	if (watch->preferences_end_us != 0 && now_us >= watch->preferences_end_us)
-		end_preferences(c);
 	const struct memory_headroom headroom = read_headroom(watch);
 	const uint64_t spare = memory_subtract(headroom.bytes, headroom.margin);
 
+	steer_kernel(c, headroom, now_us);
 	if (!awaits_memory(c, now_us))
 		handle_headroom(c, headroom, now_us);
 	c->disks.status.is_short_of_memory = watch->is_short;

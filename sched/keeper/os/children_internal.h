@@ -37,8 +37,9 @@ enum memory_mark { MARK_LATEST, MARK_EARLIER, MEMORY_MARK_COUNT };
 
 /* Makes a growing job the kernel's first choice. */
 struct oom_preference {
-	bool is_wanted;
-	int32_t largest_pid; /* of its processes with a raised score; 0: it has none */
+	uint64_t until_us;
+	uint64_t mapped, earlier_mapped; /* at the last two children_count_mapped_memory() */
+	int32_t largest_pid;             /* of its processes with a raised score; 0: it has none */
 	uint64_t largest_size;
 	uint64_t seen_kills;                 /* in its memory cgroup, at the last check */
 	bool has_new_kill, has_lost_largest; /* at that check */
@@ -119,9 +120,10 @@ struct memory_watch {
 	uint64_t marked_free[MEMORY_MARK_COUNT];
 	uint64_t measured_free; /* as the jobs were last measured */
 	uint64_t next_decision_us, eviction_us;
-	uint64_t preferences_end_us; /* 0: no job has an oom_preference */
-	bool has_stopped_job;        /* since the latest mark */
-	bool is_short;               /* and no job is being stopped for that */
+	uint64_t counted_free, counted_us; /* at the last children_count_mapped_memory() */
+	bool has_raised_scores;            /* perhaps */
+	bool has_stopped_job;              /* since the latest mark */
+	bool is_short;                     /* and no job is being stopped for that */
 	struct kill_counter keeper_kills, launcher_kills;
 };
 
@@ -223,8 +225,10 @@ void child_retire_used_cgroup(const struct children *c, const struct child *chil
 uint64_t process_oom_badness(int32_t pid, uint64_t limit);
 /* Whether it has been sent SIGKILL, or is gone. */
 bool process_was_killed(int32_t pid);
-/* Apply each job's `oom_preference.is_wanted`. */
-void children_update_oom_scores(struct children *c);
+/* Sum each job's anonymous and shared pages, once for each process that maps them. */
+void children_count_mapped_memory(struct children *c);
+/* Raise or restore each job's scores, by its `oom_preference.until_us`. */
+void children_update_oom_scores(struct children *c, uint64_t now_us);
 
 static inline bool child_has_raised_score(const struct child *child)
 {

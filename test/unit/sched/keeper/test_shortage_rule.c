@@ -116,14 +116,14 @@ static void a_reservation_that_the_worker_cannot_honour_is_none(void **state)
 	assert_true(shortage_honours(300, 400, 200)); /* the other program may end */
 }
 
-/* Returns the preferred jobs as bits, or -1 if the earlier preferences stay. */
+/* Returns the preferred jobs as bits. */
 static int preferred_jobs(const struct situation *s)
 {
-	bool is_preferred[JOBS_MAX];
+	bool is_preferred[JOBS_MAX] = {0};
 	int bits = 0;
 
 	if (!shortage_prefer_growers(&s->shortage, s->jobs, s->count, is_preferred))
-		return -1;
+		return 0;
 	for (uint32_t i = 0; i < s->count; i++)
 		bits |= is_preferred[i] << i;
 	return bits;
@@ -156,8 +156,6 @@ static void the_kernel_chooses_freely_unless_jobs_endanger_a_neighbour(void **st
 	add_job(&s, 60, 0);
 	assert_int_equal(preferred_jobs(&s), 1 << 0);
 	s.shortage.lost = 120;
-	assert_int_equal(preferred_jobs(&s), -1);
-	s.shortage.lost = 200;
 	assert_int_equal(preferred_jobs(&s), 0);
 	s.shortage.lost = 60;
 	s.shortage.held_by_others = 200;
