@@ -266,6 +266,15 @@ static uint64_t sum_growth(const struct measured_job *jobs, uint32_t count)
 	return total;
 }
 
+static bool several_jobs_grow(const struct measured_job *jobs, uint32_t count)
+{
+	uint64_t largest = 0;
+
+	for (uint32_t i = 0; i < count; i++)
+		largest = max_u64(largest, jobs[i].growth);
+	return is_one_of_several(largest, sum_growth(jobs, count));
+}
+
 static bool runs_out_soon(const struct disk_pressure *p)
 {
 	const uint64_t elapsed_us = excess(p->measurement.began_us, p->baseline_us);
@@ -291,8 +300,7 @@ static struct disk_verdict judge(struct disk_pressure *p, struct measured_job *j
 	if (p->stage >= DISK_IS_CRITICAL)
 		verdict.action = apply_rule(p, jobs, count, p->stage == DISK_IS_EXHAUSTED).action;
 	if (eventual.action == SHORTAGE_REQUEUE && !jobs[eventual.job].runs_once &&
-	    runs_out_soon(p) &&
-	    is_one_of_several(jobs[eventual.job].growth, sum_growth(jobs, count)))
+	    runs_out_soon(p) && several_jobs_grow(jobs, count))
 		verdict.action = SHORTAGE_REQUEUE;
 	if (verdict.action == SHORTAGE_WAIT)
 		return verdict;

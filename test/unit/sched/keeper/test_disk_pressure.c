@@ -259,6 +259,24 @@ static void jobs_that_write_in_bursts_are_queued_again_before_a_write_fails(void
 	}
 }
 
+static void a_slow_writer_is_not_stopped_early_for_one_that_runs_once(void **state)
+{
+	struct world w;
+
+	(void)state;
+	begin(&w, 1300, 3);
+	w.jobs[0].runs_once = true;
+	job_writes(&w, 2, 1000);
+	pass_seconds(&w, 5);
+	while (w.level.free > 50 * MIB) {
+		job_writes(&w, 0, 3);
+		job_writes(&w, 1, 1);
+		tick(&w);
+	}
+	pass_seconds(&w, 3);
+	expect_actions(&w, SHORTAGE_WAIT, SHORTAGE_WAIT);
+}
+
 static void a_lone_job_may_take_more_than_one_with_neighbours(void **state)
 {
 	struct world w;
@@ -427,6 +445,7 @@ int main(void)
 		cmocka_unit_test(a_small_job_beside_a_large_one_is_queued_again),
 		cmocka_unit_test(one_loss_stops_one_job),
 		cmocka_unit_test(jobs_that_write_in_bursts_are_queued_again_before_a_write_fails),
+		cmocka_unit_test(a_slow_writer_is_not_stopped_early_for_one_that_runs_once),
 		cmocka_unit_test(a_lone_job_may_take_more_than_one_with_neighbours),
 		cmocka_unit_test(growth_that_exceeds_the_loss_proves_nothing),
 		cmocka_unit_test(an_input_whose_cached_copy_is_evicted_has_not_grown),
