@@ -6,7 +6,6 @@
 #include <linux/fiemap.h>
 #include <linux/fs.h>
 #include <linux/magic.h>
-#include <stdbool.h>
 #include <stdlib.h>
 #include <sys/ioctl.h>
 #include <sys/stat.h>
@@ -19,14 +18,12 @@
 
 #define BLOCK_BYTES  512u /* the unit of st_blocks */
 #define EXTENT_BATCH 128u
-#define COMPRESSED_EXTENT_BYTES                                                                    \
-	(128u << 10) /* the most data that btrfs compresses into one extent */
-#define COMPRESSED_GROUP 8u
 #ifndef XFS_SUPER_MAGIC
 #define XFS_SUPER_MAGIC 0x58465342
 #endif
 
-/* Returns the flags of extents whose size on the disk is unknown, or 0 if st_blocks is exact. */
+/* Returns the flags of extents whose size on the disk is unknown, or 0 if st_blocks is exact. The distance
+ * between two compressed extents is not their size, because other files' blocks may lie between them. */
 static uint32_t uncertain_flags(const struct statfs *fs)
 {
 	if ((uint32_t)fs->f_type == BTRFS_SUPER_MAGIC)
@@ -34,41 +31,9 @@ static uint32_t uncertain_flags(const struct statfs *fs)
 	return fs->f_type == XFS_SUPER_MAGIC ? FIEMAP_EXTENT_ENCODED : 0;
 }
 
-/* Consecutive compressed extents of one file, each with COMPRESSED_EXTENT_BYTES of data. */
-struct compressed_group {
-	uint32_t count;
-	uint64_t last_address, least_distance;
-};
-
-/* Only root can ask for the size of a compressed extent, but anybody for its address. btrfs writes several
- * in a row, so the distance to the next is its size, unless something lies between them. Each extent of a
- * group therefore counts as the least such distance. Returns the bytes of a group that is now complete. */
-static uint64_t add_compressed(struct compressed_group *group, uint64_t address)
-{
-	if (group->count++ == 0)
-		group->least_distance = COMPRESSED_EXTENT_BYTES;
-	else if (address > group->last_address)
-		group->least_distance =
-			min_u64(group->least_distance, address - group->last_address);
-	group->last_address = address;
-	if (group->count < COMPRESSED_GROUP)
-		return 0;
-	group->count = 0;
-	if (group->least_distance == COMPRESSED_EXTENT_BYTES)
-		return 0; /* no two are adjacent */
-	return COMPRESSED_GROUP * group->least_distance;
-}
-
-static bool is_full_compressed_extent(const struct fiemap_extent *extent)
-{
-	return (extent->fe_flags & ~(uint32_t)FIEMAP_EXTENT_LAST) == FIEMAP_EXTENT_ENCODED &&
-	       extent->fe_length == COMPRESSED_EXTENT_BYTES;
-}
-
 static void classify_extents(int fd, uint32_t uncertain, struct tree_usage *file)
 {
 	struct fiemap *map = must_malloc(sizeof(*map) + EXTENT_BATCH * sizeof(*map->fm_extents));
-	struct compressed_group group = {0};
 	uint64_t start = 0;
 
 	do {
@@ -84,9 +49,6 @@ static void classify_extents(int fd, uint32_t uncertain, struct tree_usage *file
 				file->uncertain_bytes += extent->fe_length;
 			else if (extent->fe_flags & FIEMAP_EXTENT_SHARED)
 				file->shared_bytes += extent->fe_length;
-			if (is_full_compressed_extent(extent))
-				file->uncertain_bytes -=
-					add_compressed(&group, extent->fe_physical);
 			start = extent->fe_logical + extent->fe_length;
 		}
 	} while (map->fm_mapped_extents == EXTENT_BATCH);
