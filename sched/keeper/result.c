@@ -27,6 +27,12 @@ static void record_memory_kill(struct slot *slot, const struct event *event)
 	if (!event->exited.oom_killed) {
 		slot_set_reason_once(slot, END_REASON_SHORTAGE,
 				     "stopped: its worker ran out of memory");
+	} else if (event->exited.is_short_of_memory && slot->memory_limit != 0) {
+		slot->result.end_reason = END_REASON_OUT_OF_MEMORY;
+		snprintf(slot->reason, sizeof(slot->reason),
+			 END_TEXT_OUT_OF_MEMORY
+			 "its worker's free memory, which is less than its --memory of %s",
+			 text_size(slot->memory_limit).s);
 	} else if (event->exited.is_short_of_memory) {
 		slot_set_reason(slot, END_REASON_OUT_OF_MEMORY,
 				END_TEXT_OUT_OF_MEMORY

@@ -546,7 +546,8 @@ static int report_out_of_memory(const struct supervisor *s)
 			       STDERR_FILENO);
 	slurm_fail("job %s ran out of memory on %s and was killed: its limit is %s; see --mem",
 		   getenv("SLURM_JOB_ID"), getenv("SLURMD_NODENAME"),
-		   s->shape.node_memory ? text_size(s->shape.node_memory).s : "the default");
+		   s->shape.node_memory ? text_size(s->shape.node_memory).s
+					: "the default, or else the node's free memory");
 	return SIGKILL;
 }
 

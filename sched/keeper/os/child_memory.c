@@ -86,16 +86,20 @@ const char *children_refuse_session(struct children *c, const struct spawn_reque
 
 /* A Slurm job's output is in files that only its supervisor can open. That ends the job once it has
  * written the cause there. */
-static void begin_oom_kill(struct child *child, uint64_t now_us, uint64_t report_us)
+void child_warn_of_oom(const struct child *child)
 {
-	child->oom_killed = true;
-	child->oom_kill_us = child->reports_oom ? now_us + report_us : now_us;
-	if (!child->reports_oom)
-		return;
 	if (child->tree.supervisor != 0)
 		launcher_client_warn_of_oom(child->launcher_fd);
 	else
 		kill(child->tree.leader, SLURM_OUT_OF_MEMORY_SIGNAL);
+}
+
+static void begin_oom_kill(struct child *child, uint64_t now_us, uint64_t report_us)
+{
+	child->oom_killed = true;
+	child->oom_kill_us = child->reports_oom ? now_us + report_us : now_us;
+	if (child->reports_oom)
+		child_warn_of_oom(child);
 }
 
 void children_check_memory(struct children *c, uint64_t now_us)

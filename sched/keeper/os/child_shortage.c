@@ -29,6 +29,7 @@
 #define RETRY_DIVISOR   8u /* of the margin; after such a loss, the keeper decides again */
 #define NEARLY_DIVISOR  4u
 #define PREFERENCE_US   (2 * SECOND_US)  /* a job that has not grown for so long is steady again */
+#define REPORT_US       UINT64_C(100000) /* for a Slurm job to say why it is stopped */
 #define SHORT_JOB_US    UINT64_C(20000)  /* it can leave little, and should not pay for a check */
 #define RESCAN_US       (10 * SECOND_US) /* a cgroup's limit can change */
 
@@ -218,8 +219,27 @@ static void stop_job(struct children *c, struct child *child, bool fails, uint64
 	child->oom_killed = fails;
 	c->memory.eviction_us = now_us;
 	c->memory.has_stopped_job = true;
-	if (!child->has_exited)
+	if (child->has_exited)
+		return;
+	if (child->reports_shortage && !c->memory.cgroups.kills_all) {
+		child_warn_of_oom(child);
+		child->oom_kill_us = now_us + REPORT_US;
+	} else {
 		children_kill(c, child->tree.leader, SIGKILL);
+	}
+}
+
+static void kill_warned_jobs(struct children *c, uint64_t now_us)
+{
+	struct child *child;
+
+	LIST_FOREACH (child, &c->running, link) {
+		if (!child->reports_shortage || child->oom_kill_us == 0 ||
+		    now_us < child->oom_kill_us)
+			continue;
+		child->oom_kill_us = 0;
+		children_kill(c, child->tree.leader, SIGKILL);
+	}
 }
 
 /* In the job's own memory cgroup, or else in the one that it shares; possibly OOM_KILLS_UNKNOWN. */
@@ -469,6 +489,7 @@ void children_check_shortage(struct children *c, uint64_t now_us)
 
 	if (now_us < children_shortage_due_us(c))
 		return;
+	kill_warned_jobs(c, now_us);
 	find_cgroups(watch, now_us);
 	if (!watch->slots_have_controller)
 		count_inherited_kills(c, now_us);

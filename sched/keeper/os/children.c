@@ -242,6 +242,7 @@ static void add_running_child(struct children *c, struct child *child,
 	child_start_sampling(c, child);
 	child->started_us = now_us;
 	child->output.next_check_us = now_us + OUTPUT_INDEX_INTERVAL_US;
+	child->reports_shortage = result->reports_oom && child->memory_limit == 0;
 	child->reports_oom = result->reports_oom && child->memory_limit != 0;
 	if (child->reports_oom)
 		resource_limits_kill_singly(&c->controllers, child->tree.cgroup);

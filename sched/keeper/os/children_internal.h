@@ -89,6 +89,7 @@ struct child {
 	bool runs_once;                      /* see struct shortage_job */
 	bool explains_shortage;              /* alone, as memory last fell */
 	bool reports_oom;                    /* see struct launch_result */
+	bool reports_shortage;               /* likewise, but it has no limit */
 	uint64_t oom_kill_us;                /* when to kill it for its memory; 0: not due */
 	uint64_t memory_limit;               /* bytes; 0: unlimited */
 	uint64_t marked_memory[MEMORY_MARK_COUNT];
@@ -206,6 +207,8 @@ const char *children_refuse_session(struct children *c, const struct spawn_reque
 /* Kill the whole process tree of each job that exceeded its memory limit. cgroup v1 kills only one
  * process, and without a memory controller the kernel kills none. */
 void children_check_memory(struct children *c, uint64_t now_us);
+/* For a child that has `reports_oom` or `reports_shortage`. */
+void child_warn_of_oom(const struct child *child);
 void child_start_sampling(struct children *c, struct child *child);
 /* Returns its peak. Call it after child_find_memory_cause(). */
 uint64_t child_end_sampling(struct children *c, struct child *child, uint64_t now_us);
