@@ -14,6 +14,7 @@
 
 #include "core/base/minmax.h"
 #include "core/base/must.h"
+#include "core/os/btrfs_extents.h"
 #include "core/os/fd.h"
 
 #define BLOCK_BYTES  512u /* the unit of st_blocks */
@@ -22,8 +23,7 @@
 #define XFS_SUPER_MAGIC 0x58465342
 #endif
 
-/* Returns the flags of extents whose size on the disk is unknown, or 0 if st_blocks is exact. The distance
- * between two compressed extents is not their size, because other files' blocks may lie between them. */
+/* Returns the flags of extents whose size on the disk is unknown, or 0 if st_blocks is exact. */
 static uint32_t uncertain_flags(const struct statfs *fs)
 {
 	if ((uint32_t)fs->f_type == BTRFS_SUPER_MAGIC)
@@ -35,6 +35,8 @@ static void classify_extents(int fd, uint32_t uncertain, struct tree_usage *file
 {
 	struct fiemap *map = must_malloc(sizeof(*map) + EXTENT_BATCH * sizeof(*map->fm_extents));
 	uint64_t start = 0;
+	uint64_t exclusive_start = 0; /* no later extent is shared */
+	uint64_t encoded_bytes = 0;   /* from there on */
 
 	do {
 		*map = (struct fiemap){.fm_start = start,
@@ -50,9 +52,20 @@ static void classify_extents(int fd, uint32_t uncertain, struct tree_usage *file
 			else if (extent->fe_flags & FIEMAP_EXTENT_SHARED)
 				file->shared_bytes += extent->fe_length;
 			start = extent->fe_logical + extent->fe_length;
+			if (extent->fe_flags & FIEMAP_EXTENT_SHARED) {
+				exclusive_start = start;
+				encoded_bytes = 0;
+			} else if (extent->fe_flags & FIEMAP_EXTENT_ENCODED) {
+				encoded_bytes += extent->fe_length;
+			}
 		}
 	} while (map->fm_mapped_extents == EXTENT_BATCH);
 	free(map);
+	if (encoded_bytes > 0) {
+		const uint64_t on_disk = btrfs_compressed_disk_bytes(fd, exclusive_start, start);
+
+		file->uncertain_bytes -= min_u64(on_disk, encoded_bytes);
+	}
 }
 
 /* The file may have grown since `bytes` was read. */

@@ -7,7 +7,7 @@ struct tree_usage {
 	uint64_t bytes, inodes; /* a file with several names counts in part for each */
 	/* The parts of `bytes` that may take no room, as far as XFS and btrfs tell. */
 	uint64_t shared_bytes;    /* with other files */
-	uint64_t uncertain_bytes; /* compressed, or not yet written and so perhaps compressible */
+	uint64_t uncertain_bytes; /* what compression may have saved, or may yet save */
 };
 
 /* Add a file, or a directory and its contents. Follows no symbolic link, and skips what it cannot
