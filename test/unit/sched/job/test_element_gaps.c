@@ -17,7 +17,7 @@ static struct bytes most_patterns(void)
 	static char text[DOWNLOAD_TEXT_MAX];
 
 	for (size_t i = 0; i < PATTERN_COUNT; i++)
-		memcpy(text + 2 * i, "x\n", 2);
+		memcpy(text + 2 * i, (const char[]){'x', '\n'}, 2);
 	return bytes_of(text, sizeof(text));
 }
 
