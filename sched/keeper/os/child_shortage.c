@@ -303,11 +303,14 @@ static void stop_kernel_victims(struct children *c, uint64_t now_us)
 	}
 }
 
-/* A job's score is raised only if a kill of one of its processes would be noticed. */
+/* A job's score is raised only if a kill of one of its processes would be noticed. In a shared cgroup,
+ * another's kill can stop it too, so there it must be one that is then queued again. */
 static void prefer_job(struct children *c, struct child *child, uint64_t now_us)
 {
 	struct oom_preference *preference = &child->oom_preference;
 
+	if (child->runs_once && !c->memory.slots_have_controller)
+		return;
 	if (!child_has_raised_score(child))
 		preference->seen_kills = read_job_kills(c, child);
 	if (preference->seen_kills == OOM_KILLS_UNKNOWN)
