@@ -89,8 +89,17 @@ static bool has_same_neighbours(const struct director *d, const struct shortage_
 	return count >= wait->neighbour_count;
 }
 
+static bool has_idle_worker(const struct worker_table *workers)
+{
+	for (uint32_t i = 0; i < workers->count; i++)
+		if (worker_entry_job_count(workers->entries[i]) == 0 &&
+		    worker_entry_has_free_slot(workers, workers->entries[i]))
+			return true;
+	return false;
+}
+
 /* Returns whether the wait goes on. */
-static bool review(struct director *d, const struct shortage_wait *wait)
+static bool review(struct director *d, const struct shortage_wait *wait, bool is_any_worker_idle)
 {
 	struct job_entry *entry = job_index_find(&d->jobs, wait->job);
 
@@ -98,7 +107,9 @@ static bool review(struct director *d, const struct shortage_wait *wait)
 		return true;
 	if (!entry || entry->state != JOB_SCHEDULED || entry->due_us != wait->due_us)
 		return false;
-	if (d->now_us >= wait->earliest_us && !has_same_neighbours(d, wait) && txn_has_capacity(d))
+	if (d->now_us < wait->earliest_us || !txn_has_capacity(d))
+		return true;
+	if (is_any_worker_idle || !has_same_neighbours(d, wait))
 		job_timers_release(d, entry);
 	return true; /* until the release has committed */
 }
@@ -117,8 +128,10 @@ static void shortage_waits_turn(struct director *d)
 	waits->has_inherited = true;
 	if (d->now_us < shortage_waits_deadline_us(d))
 		return;
+	const bool is_any_worker_idle = has_idle_worker(&d->workers);
+
 	for (uint32_t i = waits->count; i-- > 0;)
-		if (!review(d, &waits->items[i]))
+		if (!review(d, &waits->items[i], is_any_worker_idle))
 			waits->items[i] = waits->items[--waits->count];
 	waits->check_us = d->now_us + CHECK_INTERVAL_US;
 }

@@ -1,5 +1,6 @@
 /* Ends the long delay of a job that was stopped for a shortage (sched/job/shortages.h) once one of the
- * jobs that ran beside it has left their worker, though never before its least delay has passed.
+ * jobs that ran beside it has left their worker, or any worker is idle, though never before its least
+ * delay has passed.
  *
  * Nothing is stored. A new director does not know those jobs, so it waits only for the least delay. */
 #pragma once

@@ -71,6 +71,20 @@ static void job_starts_again_once_a_neighbour_has_ended(void **state)
 	assert_int_equal(job->state, JOB_EXECUTING);
 }
 
+static void job_starts_again_on_an_idle_worker(void **state)
+{
+	struct world *w = world_with_workers(state, 1, SLOTS);
+
+	(void)SUBMIT(ALICE, .name = "steady");
+	const struct job_entry *job = SUBMIT(ALICE, .name = "stopped");
+
+	assert_int_equal(leak_for(w, job, 100), 3);
+	add_worker(w, 1, SLOTS, SLOTS);
+	advance(w, 3 * SECOND);
+	assert_int_equal(job->state, JOB_EXECUTING);
+	assert_true(id_equal(job->worker->id, w->worker[1].id));
+}
+
 static void neighbours_that_end_quickly_do_not_use_up_its_stops(void **state)
 {
 	struct world *w = world_with_workers(state, 1, SLOTS);
@@ -111,6 +125,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		trace_test(leak_beside_a_steady_job_is_repeated_rarely),
 		trace_test(job_starts_again_once_a_neighbour_has_ended),
+		trace_test(job_starts_again_on_an_idle_worker),
 		trace_test(neighbours_that_end_quickly_do_not_use_up_its_stops),
 		trace_test(new_director_waits_only_for_the_least_delay),
 	};
