@@ -6,6 +6,7 @@
 #include <linux/fiemap.h>
 #include <linux/fs.h>
 #include <linux/magic.h>
+#include <stdbool.h>
 #include <stdlib.h>
 #include <sys/ioctl.h>
 #include <sys/stat.h>
@@ -31,12 +32,44 @@ static uint32_t uncertain_flags(const struct statfs *fs)
 	return fs->f_type == XFS_SUPER_MAGIC ? FIEMAP_EXTENT_ENCODED : 0;
 }
 
+/* A part of a file whose compressed extents are either all shared or all exclusive. */
+struct compressed_range {
+	uint64_t start, end, decoded_bytes;
+	bool is_shared;
+};
+
+/* Shared extents are measured too, or they would look like growth once the other file has gone. */
+static void measure_range(int fd, const struct compressed_range *range, struct tree_usage *file)
+{
+	if (range->decoded_bytes == 0)
+		return;
+	const uint64_t on_disk = min_u64(btrfs_compressed_disk_bytes(fd, range->start, range->end),
+					 range->decoded_bytes);
+
+	file->uncertain_bytes -= on_disk;
+	if (range->is_shared)
+		file->shared_bytes += on_disk;
+}
+
+static void add_compressed(int fd, const struct fiemap_extent *extent,
+			   struct compressed_range *range, struct tree_usage *file)
+{
+	const bool is_shared = (extent->fe_flags & FIEMAP_EXTENT_SHARED) != 0;
+
+	if (is_shared != range->is_shared) {
+		measure_range(fd, range, file);
+		*range = (struct compressed_range){.start = extent->fe_logical,
+						   .is_shared = is_shared};
+	}
+	range->end = extent->fe_logical + extent->fe_length;
+	range->decoded_bytes += extent->fe_length;
+}
+
 static void classify_extents(int fd, uint32_t uncertain, struct tree_usage *file)
 {
 	struct fiemap *map = must_malloc(sizeof(*map) + EXTENT_BATCH * sizeof(*map->fm_extents));
+	struct compressed_range range = {0};
 	uint64_t start = 0;
-	uint64_t exclusive_start = 0; /* no later extent is shared */
-	uint64_t encoded_bytes = 0;   /* from there on */
 
 	do {
 		*map = (struct fiemap){.fm_start = start,
@@ -52,20 +85,12 @@ static void classify_extents(int fd, uint32_t uncertain, struct tree_usage *file
 			else if (extent->fe_flags & FIEMAP_EXTENT_SHARED)
 				file->shared_bytes += extent->fe_length;
 			start = extent->fe_logical + extent->fe_length;
-			if (extent->fe_flags & FIEMAP_EXTENT_SHARED) {
-				exclusive_start = start;
-				encoded_bytes = 0;
-			} else if (extent->fe_flags & FIEMAP_EXTENT_ENCODED) {
-				encoded_bytes += extent->fe_length;
-			}
+			if (extent->fe_flags & FIEMAP_EXTENT_ENCODED)
+				add_compressed(fd, extent, &range, file);
 		}
 	} while (map->fm_mapped_extents == EXTENT_BATCH);
 	free(map);
-	if (encoded_bytes > 0) {
-		const uint64_t on_disk = btrfs_compressed_disk_bytes(fd, exclusive_start, start);
-
-		file->uncertain_bytes -= min_u64(on_disk, encoded_bytes);
-	}
+	measure_range(fd, &range, file);
 }
 
 /* The file may have grown since `bytes` was read. */
