@@ -106,11 +106,13 @@ void gang_terminate(struct job *job, enum job_state state, struct parallel_buffe
 static void describe_failure(struct job *job, const struct job *view)
 {
 	/* For these, a client names the task from the step results. */
-	if (end_reason_is_own_exit(view->end_reason) || view->end_reason == END_REASON_TIMEOUT ||
+	if (view->end_reason == END_REASON_NONE || view->end_reason == END_REASON_TIMEOUT ||
 	    view->end_reason == END_REASON_OUT_OF_MEMORY || view->end_reason == END_REASON_SHORTAGE)
 		job_copy_reason(job, view);
 	else
 		job_explain(job, "task %u: %.110s", view->step, view->reason);
+	if (view->end_reason == END_REASON_DATA_LOSS) /* it must still count as an exit code */
+		job->end_reason = END_REASON_DATA_LOSS;
 	job->exit_code = view->exit_code;
 	job->signal = view->signal;
 }
