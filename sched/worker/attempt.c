@@ -72,7 +72,11 @@ void attempt_send_report(struct worker *w, const struct spool_entry *entry, stru
 	if (entry->results.state != RESULT_NONE && entry->results.state != RESULT_REFUSED &&
 	    entry->results.end != RESULTS_UNPACKED)
 		report.results_bytes = entry->disk_bytes;
-	memcpy(report.reason, entry->reason, sizeof(report.reason));
+	/* UPGRADE_FROM(0.6.0): its director would take this reason for an error of the worker. */
+	if (entry->end_reason == END_REASON_DATA_LOSS && !w->session.knows_data_loss)
+		report.end_reason = END_REASON_NONE;
+	else
+		memcpy(report.reason, entry->reason, sizeof(report.reason));
 	outbox_frame(outbox, &w->session.director, PURPOSE_RPC, FRAME_REPORT, 0,
 		     OUTBOX_ENCODE(outbox, attempt_report_encode, &report));
 }

@@ -200,6 +200,7 @@ enum session_attach_result session_handle_attach_response(struct director_sessio
 	s->lease_granted = false;
 	s->director = *from;
 	s->accepted_serial = response->serial;
+	s->knows_data_loss = response->knows_data_loss;
 	s->highest_fence = response->fence;
 	s->next_attach_us = UINT64_MAX;
 	s->attach_rounds = 0;

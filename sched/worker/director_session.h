@@ -54,6 +54,7 @@ struct director_session {
 	struct peer director;
 	/* of the accepted ATTACH; assignments must match it */
 	uint64_t accepted_serial;
+	bool knows_data_loss; /* UPGRADE_FROM(0.6.0): see struct attach_response */
 	/* Attaching */
 	uint64_t next_attach_us; /* UINT64_MAX: not scheduled */
 	uint32_t attach_rounds;

@@ -58,7 +58,8 @@ CODEC(attach_response,
       FIELDS_IF_SET(FIELD_BOOL(moves_results)),
       FIELDS_IF_SET(FIELD_BOOL(has_no_attempts)),
       FIELDS_IF_SET(FIELD_BOOL(checks_results)),
-      FIELDS_IF_SET(FIELD_BOOL(knows_joins_drained)));
+      FIELDS_IF_SET(FIELD_BOOL(knows_joins_drained)),
+      FIELDS_IF_SET(FIELD_BOOL(knows_data_loss)));
 
 /* With options, the command travels among them. See exec_options.h. */
 static void pack_command(struct pack *p, const struct assignment *assignment)

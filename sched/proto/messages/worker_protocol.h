@@ -104,6 +104,7 @@ struct attach_response {
 	bool has_no_attempts; /* answers `lacks_keeper`: none is assigned to the worker */
 	/* UPGRADE_FROM(0.6.0): always true. Only its workers read these three. */
 	bool moves_results, checks_results, knows_joins_drained;
+	bool knows_data_loss; /* UPGRADE_FROM(0.6.0): false only from its director */
 };
 
 struct assignment {

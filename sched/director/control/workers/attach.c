@@ -57,6 +57,7 @@ static void send_response(struct director *d, const struct peer *peer, uint64_t 
 	response.moves_results = true;
 	response.checks_results = true;
 	response.knows_joins_drained = true;
+	response.knows_data_loss = true;
 	response.has_no_attempts = worker && worker->keeper_problem && !worker_jobs_first(worker);
 	snprintf(response.reason, sizeof(response.reason), "%s", reason);
 	if (response.accepted && worker && worker->config_mismatch)
