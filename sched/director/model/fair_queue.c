@@ -100,12 +100,21 @@ static bool may_take_several_workers(const struct job_flow *flow)
 	return size->nodes > 1 || size->layouts.processes > 0;
 }
 
+/* An update takes a job out of the queue and adds it again. That must not cost it its place. */
+static bool is_same_wait(const struct job_flow *flow, uint64_t stamp)
+{
+	return stamp == flow->last_stamp &&
+	       flow->kept_as_of_us == flow->submitter->turn.last_start_us;
+}
+
 void fair_queue_add(struct fair_queue *queue, struct job_flow *flow, struct queue_node *node,
 		    uint64_t stamp)
 {
 	replay_missed_turns(flow);
 	stamp_list_insert(&flow->jobs, node, stamp);
 	if (flow->job_count++ == 0) {
+		if (!is_same_wait(flow, stamp))
+			flow->kept = (struct kept_place){0};
 		TAILQ_INSERT_TAIL(&flow->submitter->waiting_flows, flow, waiting_link);
 		TAILQ_INSERT_TAIL(&flow->submitter->placeable_flows, flow, placeable_link);
 		link_to_class(flow);
@@ -128,13 +137,14 @@ static void remove_waiting_flow(struct fair_queue *queue, struct job_flow *flow)
 		remove_placeable_flow(flow);
 	queue->waiting_flow_count--;
 	flow->is_unplaceable = false;
-	flow->kept = (struct kept_place){0};
+	flow->kept_as_of_us = submitter->turn.last_start_us;
 }
 
 void fair_queue_remove(struct fair_queue *queue, struct job_flow *flow, struct queue_node *node)
 {
 	must(queue->count > 0);
 	replay_missed_turns(flow);
+	flow->last_stamp = node->stamp;
 	stamp_list_remove(&flow->jobs, node);
 	if (--flow->job_count == 0)
 		remove_waiting_flow(queue, flow);

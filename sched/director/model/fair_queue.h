@@ -116,7 +116,8 @@ struct job_flow {
 	TAILQ_ENTRY(job_flow) placeable_link; /* likewise, unless it is_unplaceable */
 	LIST_ENTRY(job_flow) class_link;      /* likewise */
 	bool is_unplaceable;
-	uint64_t kept_as_of_us;       /* if so, the last start that `kept` reflects */
+	uint64_t kept_as_of_us;       /* if so, or if empty: the last start that `kept` reflects */
+	uint64_t last_stamp;          /* of the job that was removed last */
 	uint32_t postponed_count;     /* its first jobs, in the queue's `postponed` */
 	uint32_t plan_index;          /* in the last snapshot that had it */
 	struct kept_place kept;       /* of the first job after those */
