@@ -57,8 +57,8 @@ void job_notes_save(struct id job, const char *suffix, struct bytes content)
 	AUTO_FD fd =
 		openat(records, name, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0600);
 
-	if (fd >= 0 && !fd_write_all(fd, content))
-		unlinkat(records, name, 0);
+	if (fd >= 0)
+		(void)!fd_write_all(fd, content);
 }
 
 bool job_notes_load(struct id job, const char *suffix, struct buffer *out)

@@ -4,6 +4,7 @@
 #include "core/base/bytes.h"
 #include "core/base/id.h"
 
-/* `suffix` tells a job's files apart. */
+/* `suffix` tells a job's files apart. A failed write leaves a part of the file, so that its reader can tell
+ * a lost record from none. */
 void job_notes_save(struct id job, const char *suffix, struct bytes content);
 bool job_notes_load(struct id job, const char *suffix, struct buffer *out);
