@@ -96,7 +96,8 @@ CODEC_TABLE(spawn, keeper_message,
 	    FIELDS_IF_SET(FIELD_BOOL(spawn.is_timeout_changed), FIELD_U64(spawn.first_timeout_ms)),
 	    FIELDS_IF_SET(FIELD_U64(spawn.tmpdir_key)),
 	    FIELDS_IF_SET(FIELD_BOOL(spawn.is_early)),
-	    FIELDS_IF_SET(FIELD_STR(spawn.label.owner), FIELD_STR(spawn.label.name)));
+	    FIELDS_IF_SET(FIELD_STR(spawn.label.owner), FIELD_STR(spawn.label.name)),
+	    FIELDS_IF_SET(FIELD_BOOL(spawn.fails_in_shortage)));
 
 CODEC_TABLE(parts, keeper_message, FIELD_TYPE, FIELDS_ATTEMPT(attempt), FIELD_U32(part_count));
 

@@ -131,6 +131,8 @@ struct keeper_message {
 			uint64_t tmpdir_key; /* see job_tmpdir.h; 0: none. */
 			bool is_early;       /* the upload's parts follow */
 			struct job_label label;
+			/* UPGRADE_FROM(0.6.0): at its level, a stopped job is not queued again. */
+			bool fails_in_shortage;
 		} spawn;
 		struct {
 			bool force; /* SIGKILL at once */

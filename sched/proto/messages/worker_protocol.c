@@ -122,7 +122,8 @@ CODEC_CHECKED(assignment, check_assignment,
 			    FIELD_BIN(hook_ticket, LAUNCH_TICKET_MAX)),
 	      FIELDS_IF_SET(FIELD_BOOL(is_admin_exec)),
 	      FIELDS_IF_SET(FIELD_STR(name)),
-	      FIELDS_IF_SET(FIELD_U32(optional_downloads)));
+	      FIELDS_IF_SET(FIELD_U32(optional_downloads)),
+	      FIELDS_IF_SET(FIELD_BOOL(requeues_shortages)));
 
 CODEC_TABLE(launch_description, assignment,
 	    FIELDS_ATTEMPT(attempt),

@@ -132,6 +132,7 @@ struct assignment {
 	bool is_admin_exec; /* it may repair the worker, so a full disk does not keep it from starting */
 	char name[NAME_MAX_LEN + 1]; /* the job's, for the log */
 	uint32_t optional_downloads; /* see job_files_required() */
+	bool requeues_shortages;     /* UPGRADE_FROM(0.6.0): false only below SCHEMA_SHORTAGES */
 };
 
 enum report_kind {

@@ -12,6 +12,7 @@
 #include "sched/director/control/jobs/job_attempts.h"
 #include "sched/director/control/jobs/job_numbers.h"
 #include "sched/director/control/queue/given_back.h"
+#include "sched/director/control/role/schema_upgrade.h"
 #include "sched/director/control/txn.h"
 #include "sched/director/control/workers/announce.h"
 #include "sched/director/control/workers/launch_tickets.h"
@@ -101,6 +102,7 @@ static void build_assignment(struct director *d, const struct worker_entry *work
 		.noop = job->spec.noop,
 		.is_admin_exec = job->spec.is_admin_exec,
 		.optional_downloads = job->spec.optional_downloads,
+		.requeues_shortages = schema_upgrade_reached(d, SCHEMA_SHORTAGES),
 		.options = job->spec.exec_options};
 	assignment->options.files.checkpoint =
 		(struct attempt_checkpoint){bytes_str(job->spec.checkpoint), job->checkpoint.blob};
