@@ -80,7 +80,7 @@ extern const struct column_view usage_view;
 	  API("exit_code", "Null unless its command has ended")) \
 	X(ATTEMPT_COLUMN_WORKER_ID, TEXT, "WORKER ID", IN_JSON, \
 	  API("worker_id", "The node id of its worker", .required = true)) \
-	X(ATTEMPT_COLUMN_NOTE, TEXT, "NOTE", IN_TABLE, \
+	X(ATTEMPT_COLUMN_NOTE, TEXT, "NOTE", IN_JSON, \
 	  API("note", "Null unless it succeeded, and the job has then failed for a missing output"))
 enum attempt_column { ATTEMPT_COLUMNS(COLUMN_ENUM) };
 extern const struct column attempt_columns[];
