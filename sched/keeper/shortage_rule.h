@@ -22,6 +22,7 @@ struct shortage {
 	uint64_t margin;         /* the free amount at which a shortage begins */
 	uint64_t held_by_others; /* what programs that are no jobs hold */
 	bool harms_worker;       /* running out would end the worker, as in a pod */
+	bool stalls_worker;      /* so little is left that every process waits for its pages */
 };
 
 struct shortage_job {

@@ -117,6 +117,13 @@ def check_job_that_fits(pod: Pod) -> None:
     assert pod.wait(idle)[0] == ["succeeded"]
 
 
+def check_stall(pod: Pod) -> None:
+    """A job leaves the others no room for their code, but takes too little for the kernel to kill it."""
+    with pod.steady_neighbour("private"):
+        causes, row = pod.wait(pod.submit(f"private exhaust {pod.cgroup}"))
+        assert causes == ["out_of_memory"], (causes, row["reason"])
+
+
 def check_kernels_choice(pod: Pod) -> None:
     """A program that is no job takes all memory, and the kernel prefers the job's first attempt."""
     gate = f"{pod.folder}/gate-chosen"

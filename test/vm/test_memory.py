@@ -31,6 +31,7 @@ def check_cells(a: Machine, name: str, has_job_cgroups: bool, kills_all: bool) -
             memory_matrix.check_shared_log(pod)
             memory_matrix.check_spike(pod)
             memory_matrix.check_job_that_fits(pod)
+            memory_matrix.check_stall(pod)
             memory_matrix.check_kernels_choice(pod)
             memory_matrix.check_earlier_kill(pod)
 

@@ -121,6 +121,7 @@ struct memory_watch {
 	uint64_t marked_free[MEMORY_MARK_COUNT];
 	uint64_t measured_free; /* as the jobs were last measured */
 	uint64_t next_decision_us, eviction_us;
+	uint64_t exhausted_us;             /* since when next to nothing has been free, or 0 */
 	uint64_t counted_free, counted_us; /* at the last children_count_mapped_memory() */
 	bool has_raised_scores;            /* perhaps */
 	bool has_stopped_job;              /* since the latest mark */

@@ -4,6 +4,7 @@
     workload.py KIND leak MIB         goes on to take that much
     workload.py KIND flood MIB        the same, as fast as it can
     workload.py KIND crowd POD        takes nearly all of that cgroup's memory, for a moment
+    workload.py KIND exhaust POD      takes all but the last few MiB, and keeps them
 """
 import itertools
 import mmap
@@ -17,6 +18,7 @@ from pathlib import Path
 MIB = 1 << 20
 STEP = 4 * MIB
 STEP_S = 0.015
+MARGIN = 25 * MIB  # the keeper's, in a pod of 400 MiB
 SHM = Path("/dev/shm/witan-matrix")
 # Each kind takes one more STEP whenever it is resumed.
 Steps = Iterator[None]
@@ -127,21 +129,36 @@ def used_by(cgroup: Path) -> int:
     return stat.get("rss", stat.get("anon", 0)) + stat["shmem"]
 
 
-def is_nearly_full(pod: Path) -> bool:
-    """Less is left than the keeper's margin of a sixteenth, and enough for the kernel to kill nothing."""
+def left_in(pod: Path) -> int:
     limit = int(next(path for path in (pod / "memory.max", pod / "memory.limit_in_bytes") if path.exists()).read_text())
     used = sum(used_by(cgroup) for cgroup in pod.glob("**") if (cgroup / "cgroup.procs").read_text())
-    return limit - used < limit // 16 - STEP
+    return limit - used
+
+
+def crowd(steps: Steps, pod: Path) -> None:
+    """Leave less than the keeper's margin, and enough for the kernel to kill nothing."""
+    while left_in(pod) >= MARGIN - STEP:
+        next(steps)
+        time.sleep(STEP_S)
+
+
+def exhaust(steps: Steps, pod: Path) -> None:
+    crowd(steps, pod)
+    held = []
+    while left_in(pod) > MARGIN // 4 - MIB // 2:
+        held.append(b"x" * (MIB // 4))
+        time.sleep(STEP_S)
+    signal.pause()
 
 
 def main(kind: str, action: str, argument: str, gate: str = "") -> None:
     steps = globals()[kind]()
+    if action == "exhaust":
+        exhaust(steps, Path(argument))
     if action == "crowd":
         if os.getpgrp() != os.getpid():
             os.setpgid(0, 0)
-        while not is_nearly_full(Path(argument)):
-            next(steps)
-            time.sleep(STEP_S)
+        crowd(steps, Path(argument))
         time.sleep(1.2)
         signal.signal(signal.SIGTERM, signal.SIG_IGN)
         os.killpg(0, signal.SIGTERM)

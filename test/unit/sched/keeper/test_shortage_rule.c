@@ -53,6 +53,23 @@ static void a_job_that_harms_nobody_runs_on(void **state)
 	expect_stop(&s, SHORTAGE_FAIL, 0);
 }
 
+static void a_stall_stops_only_the_job_that_has_caused_it(void **state)
+{
+	struct situation leak = on_small_worker(50), other_cause = on_small_worker(50);
+
+	(void)state;
+	add_job(&leak, 56, 0);
+	add_job(&leak, 319, 50)->is_exposed = true;
+	assert_int_equal(decide(&leak).action, SHORTAGE_WAIT);
+	leak.shortage.stalls_worker = true;
+	expect_stop(&leak, SHORTAGE_FAIL, 1);
+
+	add_job(&other_cause, 60, 50);
+	other_cause.shortage.held_by_others = 335;
+	other_cause.shortage.stalls_worker = true;
+	assert_int_equal(decide(&other_cause).action, SHORTAGE_WAIT);
+}
+
 static void a_program_that_is_no_job_makes_no_victim(void **state)
 {
 	struct situation s = on_small_worker(50);
@@ -252,6 +269,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_job_that_harms_nobody_runs_on),
+		cmocka_unit_test(a_stall_stops_only_the_job_that_has_caused_it),
 		cmocka_unit_test(a_program_that_is_no_job_makes_no_victim),
 		cmocka_unit_test(
 			a_leak_fails_beside_a_small_job_and_is_requeued_beside_a_large_one),
