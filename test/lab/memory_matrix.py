@@ -118,7 +118,7 @@ def check_job_that_fits(pod: Pod) -> None:
 
 
 def check_stall(pod: Pod) -> None:
-    """A job leaves the others no room for their code, but takes too little for the kernel to kill it."""
+    """A job leaves no room for the pages that it reads, but takes too little for the kernel to kill it."""
     with pod.steady_neighbour("private"):
         causes, row = pod.wait(pod.submit(f"private exhaust {pod.cgroup}"))
         assert causes == ["out_of_memory"], (causes, row["reason"])

@@ -31,10 +31,7 @@
 #define PREFERENCE_US   (2 * SECOND_US)  /* a job that has not grown for so long is steady again */
 #define REPORT_US       UINT64_C(100000) /* for a Slurm job to say why it is stopped */
 #define SHORT_JOB_US    UINT64_C(20000)  /* it can leave little, and should not pay for a check */
-#define STALL_DIVISOR                                                                              \
-	4u /* of the margin; that is too little for the code of the running programs */
-#define STALL_US  (2 * SECOND_US)
-#define RESCAN_US (10 * SECOND_US) /* a cgroup's limit can change */
+#define RESCAN_US       (10 * SECOND_US) /* a cgroup's limit can change */
 
 /* A `pid` of 0 means the keeper. */
 static void read_cgroups(const struct memory_watch *watch, pid_t pid, struct outer_cgroups *out)
@@ -447,20 +444,16 @@ static bool is_mark_due(const struct memory_watch *watch, struct memory_headroom
 	return headroom.bytes + step <= marked || headroom.bytes >= marked + step;
 }
 
-/* While the kernel can evict programs' code and read it again, it kills nothing, and every process
- * crawls. Who would be its victim then no longer matters. */
-static bool is_stalled(const struct memory_watch *watch, uint64_t now_us)
+static void observe_stall(struct memory_watch *watch, struct memory_headroom headroom,
+			  uint64_t held, uint64_t now_us)
 {
-	return watch->exhausted_us != 0 && now_us >= watch->exhausted_us + STALL_US;
-}
+	const struct memory_stall_sample sample = {
+		.free = headroom.bytes,
+		.margin = headroom.margin,
+		.held = held,
+		.major_faults = memory_count_major_faults(&watch->cgroups, headroom.limit)};
 
-static void note_exhaustion(struct memory_watch *watch, struct memory_headroom headroom,
-			    uint64_t now_us)
-{
-	if (headroom.bytes > headroom.margin / STALL_DIVISOR)
-		watch->exhausted_us = 0;
-	else if (watch->exhausted_us == 0)
-		watch->exhausted_us = now_us;
+	memory_stall_observe(&watch->stall, sample, now_us);
 }
 
 static void apply_rule(struct children *c, enum memory_walk walk, uint64_t now_us)
@@ -472,7 +465,10 @@ static void apply_rule(struct children *c, enum memory_walk walk, uint64_t now_u
 		return;
 	evidence_init(&e, c, headroom);
 	find_exposed(&e, c, headroom.limit);
-	e.shortage.stalls_worker = is_stalled(&c->memory, now_us);
+	if (walk == WALK_ALWAYS) {
+		observe_stall(&c->memory, headroom, e.held, now_us);
+		e.shortage.stalls_worker = c->memory.stall.is_stalled;
+	}
 	struct shortage_decision decision = shortage_decide(&e.shortage, e.jobs, e.count);
 
 	/* A full measurement may show that one job is the cause. */
@@ -504,6 +500,8 @@ static void handle_headroom(struct children *c, struct memory_headroom headroom,
 		take_mark(c, false, now_us);
 	}
 	watch->is_short = has_run_out && !watch->has_stopped_job;
+	if (!watch->is_short)
+		watch->stall = (struct memory_stall){0};
 }
 
 void children_check_shortage(struct children *c, uint64_t now_us)
@@ -520,7 +518,6 @@ void children_check_shortage(struct children *c, uint64_t now_us)
 	const struct memory_headroom headroom = read_headroom(watch);
 	const uint64_t spare = memory_subtract(headroom.bytes, headroom.margin);
 
-	note_exhaustion(watch, headroom, now_us);
 	steer_kernel(c, headroom, now_us);
 	if (!awaits_memory(c, now_us))
 		handle_headroom(c, headroom, now_us);

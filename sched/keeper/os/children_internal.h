@@ -4,6 +4,7 @@
 #include <sys/inotify.h>
 #include <sys/queue.h>
 
+#include "sched/keeper/memory_stall.h"
 #include "sched/keeper/os/children.h"
 #include "sched/keeper/os/janitor.h"
 #include "sched/keeper/os/job_survey.h"
@@ -121,11 +122,11 @@ struct memory_watch {
 	uint64_t marked_free[MEMORY_MARK_COUNT];
 	uint64_t measured_free; /* as the jobs were last measured */
 	uint64_t next_decision_us, eviction_us;
-	uint64_t exhausted_us;             /* since when next to nothing has been free, or 0 */
 	uint64_t counted_free, counted_us; /* at the last children_count_mapped_memory() */
 	bool has_raised_scores;            /* perhaps */
 	bool has_stopped_job;              /* since the latest mark */
 	bool is_short;                     /* and no job is being stopped for that */
+	struct memory_stall stall;
 	struct kill_counter keeper_kills, launcher_kills;
 };
 

@@ -129,13 +129,32 @@ struct memory_headroom memory_headroom_read(const struct outer_cgroups *cgroups,
 	return least;
 }
 
-uint64_t memory_count_oom_kills(void)
+static uint64_t read_machine_counter(const char *name)
 {
 	char *text = read_file_text("/proc/vmstat");
-	const uint64_t count = cgroup_find_value(text, "oom_kill", 0);
+	const uint64_t count = cgroup_find_value(text, name, 0);
 
 	free(text);
 	return count;
+}
+
+uint64_t memory_count_major_faults(const struct outer_cgroups *cgroups, uint64_t limit)
+{
+	char stat[4096];
+
+	for (uint32_t i = 0; i < cgroups->count; i++) {
+		if (cgroups->items[i].limit != limit)
+			continue;
+		cgroup_read(cgroups->items[i].path, "memory.stat", stat, sizeof(stat));
+		return cgroup_find_value(
+			stat, cgroups->items[i].is_v2 ? "pgmajfault" : "total_pgmajfault", 0);
+	}
+	return read_machine_counter("pgmajfault");
+}
+
+uint64_t memory_count_oom_kills(void)
+{
+	return read_machine_counter("oom_kill");
 }
 
 /* In version 2, memory.events includes the descendants, which can have limits of their own. */

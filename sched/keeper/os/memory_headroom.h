@@ -41,6 +41,8 @@ void outer_cgroups_find(struct outer_cgroups *out, const char *mounts, const cha
 /* Of the limit that is the closest to its margin. `meminfo` is the content of /proc/meminfo. */
 struct memory_headroom memory_headroom_read(const struct outer_cgroups *cgroups,
 					    const char *meminfo);
+/* The major page faults so far in the cgroup whose limit is `limit`, or else on the machine. */
+uint64_t memory_count_major_faults(const struct outer_cgroups *cgroups, uint64_t limit);
 /* The number of processes that the OOM killer has killed on this machine since its boot. */
 uint64_t memory_count_oom_kills(void);
 /* How many of them were in that cgroup itself, or OOM_KILLS_UNKNOWN. */

@@ -4,7 +4,7 @@
     workload.py KIND leak MIB         goes on to take that much
     workload.py KIND flood MIB        the same, as fast as it can
     workload.py KIND crowd POD        takes nearly all of that cgroup's memory, for a moment
-    workload.py KIND exhaust POD      takes all but the last few MiB, and keeps them
+    workload.py KIND exhaust POD      takes all but the last few MiB, and reads a larger file again and again
 """
 import itertools
 import mmap
@@ -143,12 +143,19 @@ def crowd(steps: Steps, pod: Path) -> None:
 
 
 def exhaust(steps: Steps, pod: Path) -> None:
+    descriptor = os.open("table", os.O_RDWR | os.O_CREAT)
+    for _ in range(4):
+        append(descriptor)
+    os.fsync(descriptor)
+    table = mmap.mmap(descriptor, 0, prot=mmap.PROT_READ)
+    table.madvise(mmap.MADV_RANDOM)
     crowd(steps, pod)
     held = []
     while left_in(pod) > MARGIN // 4 - MIB // 2:
         held.append(b"x" * (MIB // 4))
         time.sleep(STEP_S)
-    signal.pause()
+    while all(table[::mmap.PAGESIZE]):
+        time.sleep(STEP_S)
 
 
 def main(kind: str, action: str, argument: str, gate: str = "") -> None:
