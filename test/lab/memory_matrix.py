@@ -127,7 +127,7 @@ def check_stall(pod: Pod) -> None:
 def check_kernels_choice(pod: Pod) -> None:
     """A program that is no job takes all memory, and the kernel prefers the job's first attempt."""
     gate = f"{pod.folder}/gate-chosen"
-    job = pod.witan("submit -- sh -c '[ $WITAN_ATTEMPT != 1 ] || echo 1000 >/proc/self/oom_score_adj; "
+    job = pod.witan(f"submit -- sh -c 'mkdir {gate}.first && echo 1000 >/proc/self/oom_score_adj; "
                     f"exec {pod.workload} private hold {HELD_MIB} {gate}'")
     pod.shell(until(f"{pod.command(f'logs {job}')} 2>/dev/null | grep -q ready"))
     pod.shell(f"{pod.in_pod} {pod.workload} private leak {2 * POD_MIB}; touch {gate}")
@@ -137,7 +137,7 @@ def check_kernels_choice(pod: Pod) -> None:
 
 def check_earlier_kill(pod: Pod) -> None:
     """A job outlives a kill by the kernel. The slot's next job fails by itself, after a kill of another program."""
-    leak = f"choom -n 1000 -- {pod.workload} private leak {2 * POD_MIB}"
+    leak = f"choom -n 1000 -- {pod.workload} locked leak {2 * POD_MIB}"
     assert pod.wait(pod.witan(f"submit -- sh -c '{leak}; true'"))[0] == ["succeeded"]
     gate = f"{pod.folder}/gate-next"
     job = pod.witan(f"submit -- sh -c 'echo ready; until [ -e {gate} ]; do sleep 0.05; done; exit 1'")

@@ -6,6 +6,7 @@
     workload.py KIND crowd POD        takes nearly all of that cgroup's memory, for a moment
     workload.py KIND exhaust POD      takes all but the last few MiB, and reads a larger file again and again
 """
+import ctypes
 import itertools
 import mmap
 import os
@@ -18,6 +19,7 @@ from pathlib import Path
 MIB = 1 << 20
 STEP = 4 * MIB
 STEP_S = 0.015
+MCL_CURRENT = 1
 MARGIN = 25 * MIB  # the keeper's, in a pod of 400 MiB
 SHM = Path("/dev/shm/witan-matrix")
 # Each kind takes one more STEP whenever it is resumed.
@@ -47,6 +49,12 @@ def private() -> Steps:
     while True:
         held.append(fill(mmap.mmap(-1, STEP, flags=mmap.MAP_PRIVATE)))
         yield
+
+
+def locked() -> Steps:
+    """The kernel cannot evict this program's code, so it kills at once instead of stalling."""
+    assert ctypes.CDLL(None).mlockall(MCL_CURRENT) == 0
+    return private()
 
 
 def anonymous_shared() -> Steps:
