@@ -3,8 +3,9 @@
 
 #include "core/base/minmax.h"
 
-#define WINDOW_US  UINT64_C(2000000)
-#define FAULTS_MIN 16u /* in a window; a program that reaches new code has a few */
+#define WINDOW_US   UINT64_C(1000000)
+#define FAULTS_MIN  8u /* in a window */
+#define WINDOWS_MIN 3u /* in a row; a program that starts has a burst of faults too */
 /* Parts of the margin. */
 #define EXHAUSTED_DIVISOR 4u
 #define NOISE_DIVISOR     8u
@@ -24,16 +25,22 @@ void memory_stall_observe(struct memory_stall *stall, struct memory_stall_sample
 		stall->first = sample;
 	stall->has_first = true;
 	if (sample.free > sample.margin / EXHAUSTED_DIVISOR) {
-		stall->window_us = 0;
-		stall->is_stalled = false;
+		const bool is_from_jobs = jobs_took_the_rest(stall->first, sample);
+
+		*stall = (struct memory_stall){.has_first = true,
+					       .first = is_from_jobs ? stall->first : sample};
 		return;
 	}
 	if (stall->window_us != 0) {
 		if (now_us < stall->window_us + WINDOW_US)
 			return;
-		stall->is_stalled = sample.major_faults >= stall->window_faults + FAULTS_MIN &&
-				    jobs_took_the_rest(stall->first, sample);
+		if (sample.major_faults >= stall->window_faults + FAULTS_MIN)
+			stall->window_count++;
+		else
+			stall->window_count = 0;
 	}
 	stall->window_us = now_us;
 	stall->window_faults = sample.major_faults;
+	stall->is_stalled =
+		stall->window_count >= WINDOWS_MIN && jobs_took_the_rest(stall->first, sample);
 }

@@ -17,8 +17,9 @@ struct memory_stall_sample {
 /* All zero at the start of a shortage. */
 struct memory_stall {
 	bool has_first;
-	struct memory_stall_sample first;
+	struct memory_stall_sample first;  /* or the first since another program's growth */
 	uint64_t window_us, window_faults; /* where the count of faults began, or 0 */
+	uint32_t window_count;             /* consecutive ones with faults */
 	bool is_stalled;
 };
 

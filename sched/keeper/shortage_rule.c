@@ -62,7 +62,7 @@ static bool harms_others(const struct shortage *shortage, const struct shortage_
 	for (uint32_t i = 0; i < count; i++)
 		if (i != index && jobs[i].is_exposed)
 			return true;
-	return shortage->harms_worker || shortage->stalls_worker;
+	return shortage->harms_worker || (shortage->stalls_worker && !jobs[index].is_reserved);
 }
 
 static bool is_repeatable_grower(const struct shortage_job *job, uint64_t min_growth)

@@ -43,13 +43,38 @@ static void a_job_that_takes_the_rest_stalls_the_worker(void **state)
 
 	(void)state;
 	grow_job(&w, 24);
-	pass_seconds(&w, 2, 100);
+	pass_seconds(&w, 3, 100);
 	assert_false(w.stall.is_stalled);
 	pass_seconds(&w, 1, 100);
 	assert_true(w.stall.is_stalled);
 	w.sample.free += 10;
 	pass_seconds(&w, 1, 100);
 	assert_false(w.stall.is_stalled);
+}
+
+static void a_burst_of_faults_is_no_stall(void **state)
+{
+	struct worker w = at_the_margin();
+
+	(void)state;
+	grow_job(&w, 24);
+	for (uint32_t i = 0; i < 10; i++) {
+		pass_seconds(&w, 5, 0);
+		pass_seconds(&w, 2, 1000);
+		assert_false(w.stall.is_stalled);
+	}
+}
+
+static void a_leak_after_another_programs_growth_is_seen(void **state)
+{
+	struct worker w = at_the_margin();
+
+	(void)state;
+	w.sample.free -= 12;
+	pass_seconds(&w, 600, 0);
+	grow_job(&w, 10);
+	pass_seconds(&w, 4, 100);
+	assert_true(w.stall.is_stalled);
 }
 
 static void a_tight_fit_without_faults_is_no_stall(void **state)
@@ -88,6 +113,8 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_job_that_takes_the_rest_stalls_the_worker),
+		cmocka_unit_test(a_burst_of_faults_is_no_stall),
+		cmocka_unit_test(a_leak_after_another_programs_growth_is_seen),
 		cmocka_unit_test(a_tight_fit_without_faults_is_no_stall),
 		cmocka_unit_test(faults_with_room_to_spare_are_no_stall),
 		cmocka_unit_test(another_program_that_takes_the_rest_blames_no_job),

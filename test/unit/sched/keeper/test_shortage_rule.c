@@ -63,6 +63,8 @@ static void a_stall_stops_only_the_job_that_has_caused_it(void **state)
 	assert_int_equal(decide(&leak).action, SHORTAGE_WAIT);
 	leak.shortage.stalls_worker = true;
 	expect_stop(&leak, SHORTAGE_FAIL, 1);
+	leak.jobs[0].is_reserved = leak.jobs[1].is_reserved = true;
+	assert_int_equal(decide(&leak).action, SHORTAGE_WAIT);
 
 	add_job(&other_cause, 60, 50);
 	other_cause.shortage.held_by_others = 335;
