@@ -4,10 +4,10 @@
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/job_lookup.h"
 #include "sched/director/control/reply.h"
+#include "sched/director/control/results/file_need.h"
 #include "sched/director/control/results/inputs.h"
 #include "sched/director/control/results/result_originals.h"
 #include "sched/director/control/results/result_retention.h"
-#include "sched/director/control/results/result_rule.h"
 #include "sched/director/control/role/failover.h"
 #include "sched/director/rpc/handlers.h"
 

@@ -7,7 +7,7 @@
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/job_lookup.h"
 #include "sched/director/control/reply.h"
-#include "sched/director/control/results/result_rule.h"
+#include "sched/director/control/results/result_records.h"
 #include "sched/proto/files/job_inputs.h"
 
 /* Returns NULL if the results of `job` may still arrive. */

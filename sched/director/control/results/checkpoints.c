@@ -3,8 +3,8 @@
 
 #include "sched/auth/owner_limits.h"
 #include "sched/director/control/context.h"
+#include "sched/director/control/results/file_need.h"
 #include "sched/director/control/results/result_copies.h"
-#include "sched/director/control/results/result_rule.h"
 #include "sched/director/control/txn.h"
 
 struct checkpoints_state {
@@ -234,8 +234,7 @@ bool checkpoints_job_may_continue(const struct director *d, const struct job_ent
 
 bool checkpoints_await_room(const struct director *d, const struct job_entry *entry)
 {
-	return entry->has_checkpoint_holder && checkpoints_job_may_continue(d, entry) &&
-	       !(entry->ended && results_have_expired(d, entry, d->config.output_keep_s));
+	return file_is_needed(d, entry, FILE_CHECKPOINT);
 }
 
 bool checkpoints_await_room_for(const struct director *d, const struct job_entry *entry,

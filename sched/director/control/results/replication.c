@@ -5,9 +5,8 @@
 
 #include "core/base/minmax.h"
 #include "sched/director/control/context.h"
-#include "sched/director/control/results/copy_rule.h"
+#include "sched/director/control/results/file_need.h"
 #include "sched/director/control/results/inputs.h"
-#include "sched/director/control/results/result_rule.h"
 #include "sched/director/control/txn.h"
 #include "sched/job/records/result_sources.h"
 
@@ -23,7 +22,8 @@ static void tally_job(const struct director *d, const struct job_entry *entry,
 	struct result_copy copy;
 	struct job job;
 
-	if (!entry->ended || !copy_is_needed(d, entry) || txn_read_job(d, entry, &job) != OK)
+	if (!entry->ended || !file_need(d, entry, FILE_RESULTS).is_pinned ||
+	    txn_read_job(d, entry, &job) != OK)
 		return;
 	for (uint32_t i = result_sources_list(&job, sources); i-- > 0; tally->total++)
 		tally->counts[result_copy_find(d->map, sources[i].attempt, &copy) && copy.needed

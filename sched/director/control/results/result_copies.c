@@ -9,10 +9,9 @@
 #include "sched/director/control/context.h"
 #include "sched/director/control/results/checkpoints.h"
 #include "sched/director/control/results/copy_queue.h"
-#include "sched/director/control/results/copy_rule.h"
+#include "sched/director/control/results/file_need.h"
 #include "sched/director/control/results/inputs.h"
 #include "sched/director/control/results/result_originals.h"
-#include "sched/director/control/results/result_rule.h"
 #include "sched/director/control/role/failover.h"
 #include "sched/director/control/txn.h"
 #include "sched/director/control/workers/scheduler_records.h"
@@ -87,6 +86,65 @@ static void result_copies_start(struct director *d)
 	state->sweep_us = state->delayed_us = UINT64_MAX;
 }
 
+/* --- Which copies stay --- */
+
+/* Whether the schedulers are to keep a copy of this archive, if they have one. For a job that has not
+ * ended, they do while it can become part of the results. */
+static bool copy_is_kept(const struct director *d, const struct job_entry *entry,
+			 struct attempt attempt)
+{
+	struct job job;
+
+	if (entry->ended && !entry->has_checkpoint)
+		return file_need(d, entry, FILE_RESULTS).is_pinned;
+	return txn_read_job(d, entry, &job) == OK && result_sources_may_include(&job, attempt) &&
+	       (!entry->ended || file_need(d, entry, FILE_RESULTS).is_pinned);
+}
+
+/* True while an attempt has the interim results. Its checkpoint may need the room of their copy. */
+static bool copy_is_evictable(const struct job_entry *entry)
+{
+	return entry->has_checkpoint && job_state_is_assigned(entry->state);
+}
+
+/* The entry shows a staged change, but the job's record does not, and so may list another attempt's
+ * archive. The commit reviews the copy. */
+static bool awaits_commit(const struct job_entry *entry)
+{
+	return entry->has_checkpoint && !job_entry_is_committed(entry);
+}
+
+static bool copy_is_due_for_release(const struct director *d, const struct job_entry *entry,
+				    const struct result_copy *copy)
+{
+	if (awaits_commit(entry))
+		return false;
+	return copy->needed && (copy_is_evictable(entry) || !copy_is_kept(d, entry, copy->attempt));
+}
+
+/* Mark the entry if the record is for the job's current results. */
+static void copy_note_in_entry(const struct director *d, struct job_entry *entry,
+			       const struct result_copy *copy)
+{
+	struct job job;
+
+	if (entry->has_copy || awaits_commit(entry))
+		return;
+	if (!entry->has_checkpoint) {
+		entry->has_copy = entry->ended && copy->needed;
+		return;
+	}
+	if (txn_read_job(d, entry, &job) != OK ||
+	    !result_sources_include(&job, copy->attempt, copy->worker))
+		return;
+	if (copy_is_evictable(entry)) {
+		entry->moves_interim_results = false;
+	} else if (copy->needed || copy_state_is_stored(copy->state)) {
+		entry->has_copy = entry->ended;
+		entry->moves_interim_results = !entry->ended;
+	}
+}
+
 /* --- Queueing --- */
 
 /* With any change of its job, a copy of interim results may become final or outdated. */
@@ -117,7 +175,7 @@ static bool is_move(const struct job_entry *entry)
 
 static void queue_if_needed(struct director *d, struct job_entry *entry)
 {
-	if (!entry || entry->copy_queued || !copy_is_needed(d, entry))
+	if (!entry || entry->copy_queued || !file_need(d, entry, FILE_RESULTS).is_pinned)
 		return;
 	entry->copy_queued = true;
 	if (is_move(entry))
@@ -365,7 +423,7 @@ static void begin_audit(struct director *d)
 	for (uint32_t i = 0; i < order->count; i++) {
 		const struct job_entry *entry = order->slots[i].entry;
 
-		if (entry && copy_is_needed(d, entry))
+		if (entry && file_need(d, entry, FILE_RESULTS).is_pinned)
 			push_job(&state->audit, entry->id, COPY_ORIGIN_AUDIT);
 		if (entry && checkpoints_await_room(d, entry))
 			push_checkpoint(&state->audit, entry, COPY_ORIGIN_AUDIT);
@@ -441,8 +499,8 @@ static void start_source_tasks(struct director *d, struct copy_item item, bool i
 
 	if (entry && is_fresh)
 		entry->copy_queued = false;
-	if (!entry || !job_entry_is_committed(entry) || !copy_is_needed(d, entry) ||
-	    txn_read_job(d, entry, &job) != OK)
+	if (!entry || !job_entry_is_committed(entry) ||
+	    !file_need(d, entry, FILE_RESULTS).is_pinned || txn_read_job(d, entry, &job) != OK)
 		return; /* a commit queues it again */
 	uint32_t end = result_sources_list(&job, sources);
 
@@ -523,7 +581,8 @@ static void finish_task(struct director *d, const struct copy_task *task,
 				 (copy.state == COPY_NO_QUOTA || copy.state == COPY_DISK_FAILED);
 
 	if (!copy_state_is_stored(copy.state) &&
-	    (inputs_has_dependents(d, entry) || (is_given_up && results_await_owner(d, entry))))
+	    (inputs_has_dependents(d, entry) ||
+	     (is_given_up && file_need(d, entry, FILE_RESULTS).for_owner)))
 		original_tell_worker(d, &copy, RESULTS_KEEP);
 	const struct worker_entry *worker = worker_table_find(&d->workers, copy.worker);
 

@@ -1,4 +1,4 @@
-/* Has the schedulers copy the result archives that copy_rule.h asks for, and keeps their records
+/* Has the schedulers copy the result archives that file_need.h asks for, and keeps their records
  * (sched/job/records/result_copy.h) true. The transfer core moves the content.
  *
  * Nothing but the records is replicated: a new director begins with an audit, which confirms

@@ -57,7 +57,7 @@ static enum move_state current_state(struct director *d, struct job_entry *entry
 
 static bool needs_copy(const struct director *d, const struct job_entry *entry)
 {
-	return results_are_promised(d, entry) ||
+	return file_is_needed(d, entry, FILE_RESULTS) ||
 	       (entry->replicate && results_fate(d, entry) == RESULTS_CONFIRMED);
 }
 

@@ -3,8 +3,7 @@
 
 #include "sched/director/control/context.h"
 #include "sched/director/control/results/checkpoints.h"
-#include "sched/director/control/results/copy_rule.h"
-#include "sched/director/control/results/result_rule.h"
+#include "sched/director/control/results/file_need.h"
 #include "sched/director/control/txn.h"
 
 static const struct worker_entry *attached_worker(const struct director *d, struct id id)
@@ -37,7 +36,7 @@ bool original_is_replaced(const struct director *d, const struct job_entry *entr
 {
 	struct result_copy copy;
 
-	if (!entry->has_copy || !copy_is_needed(d, entry) ||
+	if (!entry->has_copy || !file_need(d, entry, FILE_RESULTS).is_pinned ||
 	    !result_copy_find(d->map, attempt, &copy) || !copy.needed ||
 	    checkpoints_await_room_for(d, entry, attempt))
 		return false;
@@ -53,7 +52,7 @@ bool original_will_be_replaced(const struct director *d, const struct job_entry 
 {
 	struct result_copy copy;
 
-	return copy_is_needed(d, entry) &&
+	return file_need(d, entry, FILE_RESULTS).is_pinned &&
 	       (!result_copy_find(d->map, attempt, &copy) || !copy.needed ||
 		replaces_original(d, &copy, entry->replicate));
 }

@@ -8,8 +8,8 @@
 #include "core/base/grow.h"
 #include "core/base/minmax.h"
 #include "sched/director/control/context.h"
+#include "sched/director/control/results/file_need.h"
 #include "sched/director/control/results/result_originals.h"
-#include "sched/director/control/results/result_rule.h"
 #include "sched/director/control/txn.h"
 #include "sched/director/placement/placement.h"
 #include "sched/director/placement/result_room.h"
@@ -126,7 +126,7 @@ static struct record_tally count_promised_records(const struct director *d)
 	for (uint32_t i = 0; i < order->count; i++) {
 		const struct job_entry *entry = order->slots[i].entry;
 
-		if (entry && results_await_owner(d, entry))
+		if (entry && file_need(d, entry, FILE_RESULTS).for_owner)
 			add_record(&tally, entry);
 	}
 	return tally;
@@ -241,7 +241,7 @@ static void add_element(const struct director *d, const struct job_entry *entry,
 	struct result_source sources[STEPS_MAX];
 	struct job job;
 
-	if (!results_await_owner(d, entry))
+	if (!file_need(d, entry, FILE_RESULTS).for_owner)
 		return;
 	if (!worker) {
 		usage->bytes += entry->record_size;

@@ -1,4 +1,4 @@
-/* Bounds what result_rule.h promises. A job that saves results waits while there is no room for
+/* Bounds the needed results (file_need.h). A job that saves results waits while there is no room for
  * them (sched/director/placement/result_room.h). A merged download needs an array to have ended, so
  * one that would wait only for unfinished arrays fails instead, unless a client that gathers them
  * element by element has yet to catch up. */

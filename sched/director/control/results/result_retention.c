@@ -124,7 +124,7 @@ static enum result_state wanted_state(const struct director *d, const struct job
 		return RESULT_NONE;
 	if (original_is_replaced(d, entry, attempt))
 		return RESULT_RELEASED;
-	if (results_await_dependent(d, entry))
+	if (file_need(d, entry, FILE_RESULTS).for_dependent)
 		return RESULT_PROMISED;
 	if (has_expired)
 		return RESULT_RELEASED;
@@ -154,8 +154,8 @@ static void promise_released_archives(struct director *d, const struct job_entry
 	struct result_source sources[STEPS_MAX];
 	struct job job;
 
-	if (!entry->ended || results_are_in_last_attempt(entry) || !results_await_owner(d, entry) ||
-	    txn_read_job(d, entry, &job) != OK)
+	if (!entry->ended || results_are_in_last_attempt(entry) ||
+	    !file_need(d, entry, FILE_RESULTS).for_owner || txn_read_job(d, entry, &job) != OK)
 		return;
 	const uint32_t count = result_sources_list(&job, sources);
 
@@ -203,7 +203,7 @@ static enum result_state check_unpacked(struct director *d, struct job_entry *en
 		has_own_entry && (latest.number > check->attempt.number ||
 				  step->state == JOB_QUEUED || step->state == JOB_SCHEDULED);
 
-	if (runs_again || !results_stay_unpacked(d, entry))
+	if (runs_again || !file_is_needed(d, entry, FILE_UNPACKED))
 		return RESULT_RELEASED;
 	if (txn_read_job(d, entry, &job) != OK)
 		return check->state;
@@ -301,7 +301,7 @@ static void add_details(const struct director *d, const struct result_check *che
 
 	if (!entry)
 		return;
-	answer->is_input = results_await_dependent(d, entry);
+	answer->is_input = file_need(d, entry, FILE_RESULTS).for_dependent;
 	if (check->owner == 0 && txn_read_job(d, entry, &job) == OK)
 		answer->owner = result_checks_hash_owner(worker_command_owner(&job).s);
 	else if (answer->is_input != check->is_input)
@@ -518,8 +518,8 @@ static bool release_input(struct director *d, const struct job *dependent,
 
 	if (!entry || !entry->ended)
 		return true;
-	if (!results_await_owner(d, entry)) {
-		if (!results_await_dependent(d, entry))
+	if (!file_need(d, entry, FILE_RESULTS).for_owner) {
+		if (!file_need(d, entry, FILE_RESULTS).for_dependent)
 			result_retention_notify(d, entry->id);
 		return true;
 	}
@@ -573,8 +573,8 @@ static void result_retention_fini(struct director *d)
 
 bool result_retention_needs_record(const struct director *d, const struct job_entry *entry)
 {
-	return results_await_owner(d, entry) || results_stay_unpacked(d, entry) ||
-	       checkpoint_retry_is_needed(d, entry);
+	return file_need(d, entry, FILE_RESULTS).for_owner ||
+	       file_is_needed(d, entry, FILE_UNPACKED) || checkpoint_retry_is_needed(d, entry);
 }
 
 bool result_retention_uses_quota(const struct director *d, const struct job_entry *entry)
@@ -583,7 +583,7 @@ bool result_retention_uses_quota(const struct director *d, const struct job_entr
 		return true;
 	if (results_fate(d, entry) == RESULTS_ABSENT)
 		return false;
-	return results_await_owner(d, entry) ||
+	return file_need(d, entry, FILE_RESULTS).for_owner ||
 	       wanted_state(d, entry, job_entry_attempt(entry), false, d->config.output_keep_s) ==
 		       RESULT_PROMISED;
 }
@@ -664,9 +664,9 @@ bool result_retention_has_place(const struct director *d, const struct job_entry
 static const char *describe_term(const struct director *d, const struct job_entry *entry,
 				 bool has_copy)
 {
-	if (results_await_dependent(d, entry))
+	if (file_need(d, entry, FILE_RESULTS).for_dependent)
 		return "; kept while a dependent needs them";
-	if (results_await_owner(d, entry))
+	if (file_need(d, entry, FILE_RESULTS).for_owner)
 		return "";
 	if (entry->replicate && has_copy)
 		return "; kept while the job is in the history";
@@ -698,7 +698,7 @@ const char *result_retention_describe(const struct director *d, const struct job
 	const enum results_fate fate = results_fate(d, entry);
 	char name[NAME_MAX_LEN + 1] = "";
 
-	if (results_stay_unpacked(d, entry))
+	if (file_is_needed(d, entry, FILE_UNPACKED))
 		return describe_unpacked(job, out);
 	if (unpacked_files_were_evicted(&job->results.unpacked) && fate != RESULTS_DELETED)
 		return job->results.bytes > 0 ? "some " EVICTED_TEXT : EVICTED_TEXT;

@@ -1,10 +1,10 @@
-/* Applies the rule of result_rule.h: records confirmations and deletions, and tells workers which
+/* Applies the rule of file_need.h: records confirmations and deletions, and tells workers which
  * archives may go. */
 #pragma once
 
 #include "sched/director/control/module.h"
 #include "sched/director/control/reply.h"
-#include "sched/director/control/results/result_rule.h"
+#include "sched/director/control/results/file_need.h"
 #include "sched/director/model/job_index.h"
 
 struct director;

@@ -110,7 +110,8 @@ static bool has_promised_results(const struct director *d, const struct job_entr
 	struct job job;
 
 	if (entry->ended)
-		return results_are_promised(d, entry) || results_stay_unpacked(d, entry);
+		return file_is_needed(d, entry, FILE_RESULTS) ||
+		       file_is_needed(d, entry, FILE_UNPACKED);
 	return entry->has_checkpoint && entry->attempt > 0 && txn_read_job(d, entry, &job) == OK &&
 	       result_sources_await_attempt(&job);
 }

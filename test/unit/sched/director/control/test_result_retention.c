@@ -1,7 +1,7 @@
 /* The rule for keeping results, in jobs that run more than once. */
 #include "sched/api/files.h"
 #include "sched/director/control/context.h"
-#include "sched/director/control/results/result_rule.h"
+#include "sched/director/control/results/result_records.h"
 #include "sched/job/records/result_copy.h"
 #include "sched/proto/messages/output_protocol.h"
 #include "sched/proto/results/result_checks.h"
