@@ -192,7 +192,7 @@ static int run_logs(struct command_context *ctx)
 	code = follow_job(ctx->client, &follow, &result);
 	if (client_is_retryable(code) || code == EXIT_ERROR || code == EXIT_DENIED)
 		return fail(code, "%s", ctx->client->error);
-	return code == EXIT_OK && result.output_lost ? EXIT_ERROR : code;
+	return code == EXIT_OK && follow_has_gap(&result) ? EXIT_ERROR : code;
 }
 
 static const struct command_option options[] = {

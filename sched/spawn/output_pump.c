@@ -100,13 +100,14 @@ static enum transfer_result discard_stream(struct output_pump *p, uint32_t strea
 		return TRANSFER_DISK_FULL;
 	fd_close(p->file_fds[stream]);
 	p->file_fds[stream] = null_fd;
-	p->output_lost = p->output_lost || !removed;
+	p->is_discarding[stream] = !removed;
 	return TRANSFER_PROGRESS;
 }
 
 /* Fallback for file systems without splice. Returns what splice would. */
-static ssize_t copy_bytes(int from, int to, size_t budget)
+static ssize_t copy_bytes(struct output_pump *p, uint32_t stream, size_t budget)
 {
+	const int from = p->pipe_fds[stream];
 	struct pollfd readable = {.fd = from, .events = POLLIN};
 	uint8_t bytes[4096];
 
@@ -115,11 +116,15 @@ static ssize_t copy_bytes(int from, int to, size_t budget)
 		return -1;
 	}
 	ssize_t len = read(from, bytes, budget < sizeof(bytes) ? budget : sizeof(bytes));
-	if (len > 0 && write(to, bytes, (size_t)len) != len) {
-		errno = EIO;
-		return -1;
-	}
-	return len;
+	if (len <= 0)
+		return len;
+	const ssize_t written = write(p->file_fds[stream], bytes, (size_t)len);
+
+	if (written == len)
+		return len;
+	p->lost_bytes[stream] += (uint64_t)(written > 0 ? len - written : len);
+	errno = EIO;
+	return -1;
 }
 
 /* Move up to `*budget` bytes from the pipe to the file, and subtract the amount moved. */
@@ -131,7 +136,9 @@ static enum transfer_result transfer(struct output_pump *p, uint32_t stream, siz
 		len = splice(p->pipe_fds[stream], NULL, p->file_fds[stream], NULL, *budget,
 			     SPLICE_F_NONBLOCK);
 	if (len < 0 && errno == EINVAL)
-		len = copy_bytes(p->pipe_fds[stream], p->file_fds[stream], *budget);
+		len = copy_bytes(p, stream, *budget);
+	if (len > 0 && p->is_discarding[stream])
+		p->lost_bytes[stream] += (uint64_t)len;
 	*budget -= len > 0 ? (size_t)len : 0;
 	if (len >= 0)
 		return len > 0 ? TRANSFER_PROGRESS : TRANSFER_EOF;
@@ -225,9 +232,12 @@ static void drain_pipe(struct output_pump *p, uint32_t stream)
 	int err = ioctl(p->pipe_fds[stream], FIONREAD, &pending);
 
 	must(err == 0);
-	for (size_t left = (size_t)pending; left > 0 && result == TRANSFER_PROGRESS;)
+	size_t left = (size_t)pending;
+
+	while (left > 0 && result == TRANSFER_PROGRESS)
 		result = transfer(p, stream, &left);
-	p->output_lost = p->output_lost || result == TRANSFER_DISK_FULL;
+	if (result == TRANSFER_DISK_FULL)
+		p->lost_bytes[stream] += left;
 }
 
 bool output_pump_close(struct output_pump *p)

@@ -21,7 +21,8 @@ struct output_pump {
 	int inotify_fd; /* borrowed */
 	int mark_wd;    /* watches stdout's pipe for end_mark.h; 0 or less: none */
 	bool running;
-	bool output_lost; /* some output could not be stored */
+	bool is_discarding[STREAM_COUNT];  /* the file has failed */
+	uint64_t lost_bytes[STREAM_COUNT]; /* that could not be stored, at the end of the stream */
 	pthread_t thread;
 };
 
@@ -32,6 +33,10 @@ bool output_pump_open(struct output_pump *p, const char *const paths[STREAM_COUN
 		      int inotify_fd, int write_fds[STREAM_COUNT]);
 /* Start the thread unless it is running. False if resources are short; the caller may retry. */
 bool output_pump_start(struct output_pump *p);
+static inline bool output_pump_has_lost(const struct output_pump *p)
+{
+	return p->lost_bytes[STREAM_OUT] + p->lost_bytes[STREAM_ERR] > 0;
+}
 /* Whether both pipes are empty. */
 bool output_pump_is_empty(const struct output_pump *p);
 /* Stop the thread, drain the pipes as far as disk space allows, and close everything. Returns

@@ -660,9 +660,11 @@ void attempt_handle_read(struct worker *w, const struct event *event, struct out
 		if (event->read.err == ERR_NOT_FOUND && entry->end_reason == END_REASON_NONE)
 			spool_entry_set_reason(entry, END_REASON_OTHER,
 					       "its output was removed from the spool");
-		if (event->read.err == OK && buffer_append(tail, event->read.body) != OK)
-			/* An oversized read: no tail is better than a wrong one. */
-			buffer_clear(tail);
+		const uint64_t size = is_stdout ? entry->out_size : entry->err_size;
+
+		/* A file that lacks its end has no tail. */
+		if (event->read.err == OK && event->read.body.len == min_u64(size, OUTPUT_TAIL_MAX))
+			buffer_must_append(tail, event->read.body);
 		*(is_stdout ? &entry->out_token : &entry->err_token) = 0;
 		finish_if_tails_read(w, entry, outbox);
 		return;

@@ -441,7 +441,7 @@ static int print_out_of_turn(struct client *c, const struct follow_options *opti
 		if (!job_array_contains(selected, started.indexes[i]))
 			continue;
 		code = print_labelled(c, options, started.indexes[i], &result);
-		out->lost += code == EXIT_ERROR || result.output_lost;
+		out->lost += code == EXIT_ERROR || follow_has_gap(&result);
 		if (code == EXIT_ERROR)
 			code = EXIT_OK;
 	}
@@ -468,7 +468,7 @@ static int print_elements(struct client *c, const struct follow_options *options
 		int code = print_labelled(c, options, i, &result);
 
 		if (code == EXIT_OK) {
-			out->lost += result.output_lost;
+			out->lost += follow_has_gap(&result);
 			continue;
 		}
 		if (code == EXIT_ERROR)

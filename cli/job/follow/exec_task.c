@@ -157,6 +157,10 @@ static void finish(struct exec_task *task)
 		snprintf(task->result->reason, sizeof(task->result->reason),
 			 "output truncated at %u KiB; see `witan logs %.8s`", EXEC_LINE_MAX >> 10,
 			 id_text(task->job).s);
+	if (task->has_gap && task->result->code == 0 && !task->result->reason[0])
+		snprintf(task->result->reason, sizeof(task->result->reason), "output incomplete");
+	if ((truncated || task->has_gap) && task->result->code == 0)
+		task->result->code = EXIT_RUN_FAILED;
 	for (uint32_t i = 0; i < STREAM_COUNT && !task->captures_output; i++)
 		exec_output_flush(task->result->name, &task->output[i],
 				  i == STREAM_ERR ? stderr : stdout);
@@ -241,10 +245,7 @@ static void handle_output_error(struct exec_task *task, const struct rpc_respons
 		return;
 	fprintf(stderr, "witan: %s: cannot fetch the rest of the output: %.*s\n",
 		task->result->name, BYTES_ARG(response->error));
-	if (task->result->code == 0) {
-		task->result->code = EXIT_RUN_FAILED;
-		snprintf(task->result->reason, sizeof(task->result->reason), "output incomplete");
-	}
+	task->has_gap = true;
 	finish(task);
 }
 
@@ -264,6 +265,7 @@ static void handle_output(struct exec_task *task, const struct rpc_response *res
 			fprintf(stderr, "witan: %s: … %" PRIu64 " bytes of output were cut out …\n",
 				task->result->name, chunk.offset[stream] - task->offsets[stream]);
 			task->offsets[stream] = chunk.offset[stream];
+			task->has_gap = true;
 		}
 		/* The tail may have been printed while this request was in flight. */
 		uint64_t already_printed = task->offsets[stream] - chunk.offset[stream];

@@ -24,6 +24,7 @@ struct exec_task {
 	bool wait_reported;     /* for the caller: the wait reason was printed */
 	bool cancel_requested;
 	bool job_ended;
+	bool has_gap;        /* some output was cut or is unavailable */
 	bool done;           /* the job ended and all available output has arrived */
 	bool result_printed; /* for the caller */
 	/* Outstanding requests; 0 if there is none. The first is a submit or a status poll. */

@@ -14,6 +14,7 @@
 #include "cli/job/follow/printer.h"
 #include "cli/job/follow/progress.h"
 #include "core/base/bytes_ops.h"
+#include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "sched/api/job_output.h"
 
@@ -29,7 +30,9 @@
 #define TASK_REQUESTS_MAX (MERGE_WINDOW + 1)
 /* --tail reads at least this much, and eight times more each time it finds too few lines. */
 #define TAIL_BYTES_MIN          (64u << 10)
+#define TAIL_BYTES_MAX          (PRINTER_BUFFER_MAX / 4 * 3)
 #define BYTES_PER_LINE_ESTIMATE 128u
+#define NOTICE_MAX              512u
 
 struct pending_request {
 	uint64_t request_id; /* 0 if the slot is free */
@@ -117,46 +120,68 @@ static void on_data(void *context, uint32_t stream, uint64_t wall_us, struct byt
 	printer_write(&f->printer, stream, wall_us, data);
 }
 
+static const char *stream_name(uint32_t stream)
+{
+	return stream == STREAM_OUT ? "stdout" : "stderr";
+}
+
 static void on_gap(void *context, uint32_t stream, uint64_t bytes)
 {
 	struct follower *f = context;
+	const uint32_t shift = bytes >= 10u << 20 ? 20 : bytes >= 10u << 10 ? 10 : 0;
+	const char *unit = shift == 20 ? "MiB" : shift == 10 ? "KiB" : "bytes";
+	char notice[NOTICE_MAX];
 
 	f->output_cut = true;
-	printer_gap(&f->printer, stream, bytes);
+	snprintf(notice, sizeof(notice), "%llu %s of %s cut out here",
+		 (unsigned long long)(bytes >> shift), unit, stream_name(stream));
+	printer_gap(&f->printer, notice);
 }
 
 static void on_loss(void *context, const struct output_loss *loss)
 {
-	static const char *const name[STREAM_COUNT] = {"stdout", "stderr"};
 	struct follower *f = context;
+	char notice[NOTICE_MAX];
 
 	/* The next attempt replaces the output of a lost one, so `run` still succeeds. */
 	if (f->options->attempt > 0 || !output_attempts_is_superseded(&f->reader.attempts))
 		f->output_lost = true;
 	f->worker_is_silent = f->worker_is_silent || f->delay_reported;
 	if (loss->stream == STREAM_COUNT)
-		fail(EXIT_OK, "… output unavailable: %.*s …", BYTES_ARG(loss->reason));
+		snprintf(notice, sizeof(notice), "output unavailable: %.*s",
+			 BYTES_ARG(loss->reason));
 	else
-		fail(EXIT_OK, "… %llu bytes of %s unavailable: %.*s …",
-		     (unsigned long long)loss->bytes, name[loss->stream], BYTES_ARG(loss->reason));
+		snprintf(notice, sizeof(notice), "%llu bytes of %s unavailable: %.*s",
+			 (unsigned long long)loss->bytes, stream_name(loss->stream),
+			 BYTES_ARG(loss->reason));
+	printer_gap(&f->printer, notice);
 }
 
 /* --tail has reached the end: print the last lines, or read again from further back if too few were
- * found. */
+ * found. Only a gap among the printed lines counts. */
 static void finish_tail(struct follower *f)
 {
 	const uint64_t *start = f->reader.merge.start_offset;
 	const bool has_earlier_output =
-		start[STREAM_OUT] + start[STREAM_ERR] > 0 && !f->output_lost;
+		(start[STREAM_OUT] + start[STREAM_ERR] > 0 || f->printer.has_overflowed) &&
+		!f->output_lost;
+	const bool needs_more =
+		has_earlier_output && printer_buffered_lines(&f->printer) < f->options->tail_lines;
 
-	if (has_earlier_output && printer_buffered_lines(&f->printer) < f->options->tail_lines &&
-	    f->tail_bytes < PRINTER_BUFFER_MAX / 8) {
-		f->tail_bytes *= 8;
+	if (needs_more && f->tail_bytes < TAIL_BYTES_MAX) {
+		f->tail_bytes = min_u64(f->tail_bytes * 8, TAIL_BYTES_MAX);
 		printer_restart(&f->printer);
 		job_output_rewind(&f->reader, f->tail_bytes);
 		return;
 	}
 	printer_flush_tail(&f->printer, f->options->tail_lines);
+	if (!f->printer.has_gap)
+		f->output_cut = f->output_lost = false;
+	if (needs_more) {
+		fail(EXIT_OK, "--tail prints at most %u MiB; pipe the whole output to `tail`",
+		     TAIL_BYTES_MAX >> 20);
+		f->output_cut = true;
+	}
 }
 
 /* --- driving the reader --- */
@@ -476,9 +501,9 @@ static int follow_loop(struct follower *all, uint32_t count)
 static void follower_init(struct follower *f, struct client *c,
 			  const struct follow_options *options)
 {
-	uint64_t estimate = options->tail_lines < PRINTER_BUFFER_MAX
-				    ? options->tail_lines * BYTES_PER_LINE_ESTIMATE
-				    : PRINTER_BUFFER_MAX;
+	const uint64_t estimate =
+		min_u64(options->tail_lines, TAIL_BYTES_MAX / BYTES_PER_LINE_ESTIMATE) *
+		BYTES_PER_LINE_ESTIMATE;
 
 	*f = (struct follower){.options = options,
 			       .client = c,
@@ -503,8 +528,7 @@ int follow_exit_code(const struct follow_result *result)
 {
 	bool ok = result->state == JOB_DONE || result->state == JOB_EXECUTED;
 
-	return result->code != 0 || (ok && !result->stdout_closed && !result->output_lost &&
-				     !result->output_cut)
+	return result->code != 0 || (ok && !result->stdout_closed && !follow_has_gap(result))
 		       ? result->code
 		       : EXIT_RUN_FAILED;
 }

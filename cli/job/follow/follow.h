@@ -51,6 +51,12 @@ struct follow_result {
 	bool is_array;               /* no output was printed; see cli/job/follow/array_follow.h */
 };
 
+/* Every reader fails if this is true. */
+static inline bool follow_has_gap(const struct follow_result *result)
+{
+	return result->output_lost || result->output_cut;
+}
+
 /* The job's exit code, or EXIT_RUN_FAILED if that would be 0 although the job did not succeed or
  * its output is incomplete. */
 int follow_exit_code(const struct follow_result *result);

@@ -13,6 +13,7 @@
 
 #define RECORD_HEADER_LEN   13u
 #define UNFINISHED_LINE_MAX (64u << 10)
+#define GAP_RECORD          STREAM_COUNT /* in place of a record's stream */
 
 void printer_init(struct printer *p, bool timestamps, bool buffering)
 {
@@ -107,18 +108,15 @@ static void write_data(struct printer *p, uint32_t stream, uint64_t wall_us, str
 }
 
 /* A gap usually starts in the middle of a line. */
-static void write_gap(struct printer *p, uint32_t stream, uint64_t bytes)
+static void write_gap(struct printer *p, struct bytes notice)
 {
-	bool mid_line = p->mid_line[STREAM_OUT] || p->mid_line[STREAM_ERR];
-	uint32_t shift = bytes >= 10u << 20 ? 20 : bytes >= 10u << 10 ? 10 : 0;
+	const bool mid_line = p->mid_line[STREAM_OUT] || p->mid_line[STREAM_ERR];
 
+	p->has_gap = true;
 	status_line_before_write(stderr, BYTES("\n"));
-	fprintf(stderr, "%switan: … %llu %s of %s cut out here …\n", mid_line ? "\n" : "",
-		(unsigned long long)(bytes >> shift),
-		shift == 20   ? "MiB"
-		: shift == 10 ? "KiB"
-			      : "bytes",
-		stream == STREAM_OUT ? "stdout" : "stderr");
+	if (mid_line)
+		fputc('\n', stderr);
+	fail(EXIT_OK, "… %.*s …", BYTES_ARG(notice));
 }
 
 /* --- buffering for --tail --- */
@@ -153,19 +151,17 @@ void printer_write(struct printer *p, uint32_t stream, uint64_t wall_us, struct 
 	}
 	if (!buffer_record(p, stream, wall_us, data)) { /* full: drop the older output */
 		printer_restart(p);
+		p->has_overflowed = true;
 		(void)!buffer_record(p, stream, wall_us, data);
 	}
 	p->newlines += count_newlines(data);
 	p->ends_with_newline = data.data[data.len - 1] == '\n';
 }
 
-/* A gap is buffered as a record without data, with its size in the timestamp field. */
-void printer_gap(struct printer *p, uint32_t stream, uint64_t bytes)
+void printer_gap(struct printer *p, const char *notice)
 {
-	if (p->buffering)
-		(void)!buffer_record(p, stream, bytes, (struct bytes){0});
-	else
-		write_gap(p, stream, bytes);
+	if (!p->buffering || !buffer_record(p, GAP_RECORD, 0, bytes_str(notice)))
+		write_gap(p, bytes_str(notice));
 }
 
 uint64_t printer_buffered_lines(const struct printer *p)
@@ -200,13 +196,12 @@ void printer_flush_tail(struct printer *p, uint64_t lines)
 		uint32_t stream = records.data[0];
 		uint64_t wall_us = get_u64(records.data + 1);
 		uint32_t len = get_u32(records.data + 9);
+		const struct bytes data = bytes_of(records.data + RECORD_HEADER_LEN, len);
 
-		if (len > 0)
-			write_data(
-				p, stream, wall_us,
-				skip_lines(bytes_of(records.data + RECORD_HEADER_LEN, len), &skip));
+		if (stream != GAP_RECORD)
+			write_data(p, stream, wall_us, skip_lines(data, &skip));
 		else if (skip == 0)
-			write_gap(p, stream, wall_us);
+			write_gap(p, data);
 		records = bytes_of(records.data + RECORD_HEADER_LEN + len,
 				   records.len - RECORD_HEADER_LEN - len);
 	}
@@ -218,5 +213,6 @@ void printer_restart(struct printer *p)
 	buffer_clear(&p->buffer);
 	p->newlines = 0;
 	p->ends_with_newline = false;
+	p->has_overflowed = false;
 	p->buffering = true;
 }

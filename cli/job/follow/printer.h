@@ -25,13 +25,16 @@ struct printer {
 	struct buffer buffer; /* records: stream (1 byte), wall_us (8), length (4), data */
 	uint64_t newlines;    /* in the buffered data */
 	bool ends_with_newline;
+	bool has_overflowed; /* the buffer has dropped its older contents */
+	bool has_gap;        /* the notice of one was printed */
 };
 
 void printer_init(struct printer *p, bool timestamps, bool buffering);
 void printer_fini(struct printer *p);
 void printer_write(struct printer *p, uint32_t stream, uint64_t wall_us, struct bytes data);
-/* Report on stderr, in sequence with the output, that `bytes` are missing. */
-void printer_gap(struct printer *p, uint32_t stream, uint64_t bytes);
+/* Say on stderr, in sequence with the output, that a part is missing. --tail leaves out a notice that
+ * precedes its lines. */
+void printer_gap(struct printer *p, const char *notice);
 /* The number of buffered lines whose beginning is known to be in the buffer. */
 uint64_t printer_buffered_lines(const struct printer *p);
 /* Print the last `lines` lines of the buffer and stop buffering. */

@@ -29,7 +29,7 @@ struct reader {
 	bool long_polling;
 	uint32_t backoff_ms;
 	bool refused;    /* the response could not begin, and the call has ended */
-	bool incomplete; /* some output was unavailable */
+	bool incomplete; /* some output was cut or is unavailable */
 	/* The first loss, if it came before the response began. It is the response if nothing remains. */
 	unsigned failure_status;
 	char failure[256];
@@ -129,17 +129,6 @@ static void on_data(void *context, uint32_t stream, uint64_t wall_us, struct byt
 		output_writer_data(&r->writer, stream, wall_us, data);
 }
 
-static void on_gap(void *context, uint32_t stream, uint64_t bytes)
-{
-	struct reader *r = context;
-
-	if (!begin_response(r))
-		return;
-	output_writer_gap(&r->writer, stream, bytes, BYTES("the output exceeded its limit"));
-	if (!r->call->operation->events && !value_bool(r->call->input, "whole"))
-		output_writer_mark_cut(&r->writer, stream, bytes);
-}
-
 static void on_loss(void *context, const struct output_loss *loss)
 {
 	struct reader *r = context;
@@ -151,6 +140,16 @@ static void on_loss(void *context, const struct output_loss *loss)
 	}
 	r->incomplete = true;
 	output_writer_gap(&r->writer, loss->stream, loss->bytes, loss->reason);
+}
+
+static void on_gap(void *context, uint32_t stream, uint64_t bytes)
+{
+	const struct output_loss cut = {
+		.stream = stream,
+		.bytes = bytes,
+		.reason = BYTES("the worker's disk was full, or the output exceeded its limit")};
+
+	on_loss(context, &cut);
 }
 
 static void finish(struct reader *r)
@@ -168,18 +167,6 @@ static void finish(struct reader *r)
 	exchange_stream_end(r->call->x, has_events || !r->incomplete);
 }
 
-/* Returns true if the response has ended early. */
-static bool stop_if_failed(struct reader *r)
-{
-	if (r->refused)
-		return true;
-	if (!r->writer.has_gap || !value_bool(r->call->input, "whole"))
-		return false;
-	r->incomplete = true;
-	finish(r);
-	return true;
-}
-
 /* --- reading --- */
 
 static void handle_response(struct reader *r, const struct rpc_response *response)
@@ -188,7 +175,7 @@ static void handle_response(struct reader *r, const struct rpc_response *respons
 	const bool should_pause =
 		job_output_handle_response(&r->output, r->call->x->now_us, &r->request, response);
 
-	if (stop_if_failed(r))
+	if (r->refused)
 		return;
 	if (!should_pause) {
 		r->backoff_ms = 0;
@@ -241,7 +228,7 @@ static bool take_action(struct reader *r)
 							      status_is_due ? NULL : &r->request);
 	char name[NAME_MAX_LEN + 1];
 
-	if (stop_if_failed(r))
+	if (r->refused)
 		return true;
 	switch (action) {
 	case OUTPUT_SEND:
@@ -397,15 +384,12 @@ static API_SCHEMA(selection_schema, NULL, NULL,
 
 static API_SCHEMA(raw_schema, NULL, &selection_schema,
 		  FIELD("follow", BOOL, "Continue until the job ends"),
-		  FIELD("whole", BOOL,
-			"Fail the transfer as soon as a part turns out to be cut or lost"));
+		  FIELD("whole", BOOL, "Ignored"));
 
 const struct api_operation api_job_output = {
 	.id = "getJobOutput",
 	.summary = "Download a job's output",
-	.description = "A part that was cut is replaced by the line `witan: ... N bytes of STREAM "
-		       "cut out here ...`. "
-		       "If a part was lost with its worker, the transfer fails after the rest.",
+	.description = "If a part was cut or lost, the transfer fails after the rest.",
 	.handler = read_output,
 	.rpc = RPC_OUTPUT,
 	.query = &raw_schema,

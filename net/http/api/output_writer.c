@@ -156,7 +156,6 @@ void output_writer_attempt(struct output_writer *writer, const char *step_name)
 void output_writer_gap(struct output_writer *writer, uint32_t stream, uint64_t bytes,
 		       struct bytes reason)
 {
-	writer->has_gap = true;
 	if (!writer->call->operation->events)
 		return;
 	output_writer_flush(writer);
@@ -164,15 +163,6 @@ void output_writer_gap(struct output_writer *writer, uint32_t stream, uint64_t b
 		   json_pack("{s:s*,s:o*,s:o}", "stream", stream_names[stream], "bytes",
 			     bytes ? value_from_u64(bytes) : NULL, "reason",
 			     value_from_bytes(reason)));
-}
-
-void output_writer_mark_cut(const struct output_writer *writer, uint32_t stream, uint64_t bytes)
-{
-	char mark[80];
-
-	snprintf(mark, sizeof(mark), "\nwitan: ... %" PRIu64 " bytes of %s cut out here ...\n",
-		 bytes, stream_names[stream]);
-	exchange_stream_write(writer->call->x, bytes_str(mark), NULL);
 }
 
 void output_writer_flush(struct output_writer *writer)

@@ -11,7 +11,6 @@ struct output_writer {
 	/* The start of a UTF-8 character whose other bytes have not been read yet. */
 	uint8_t partial[STREAM_COUNT][3];
 	size_t partial_len[STREAM_COUNT];
-	bool has_gap; /* a part was cut or lost */
 };
 
 extern const struct api_event output_events[];
@@ -27,7 +26,5 @@ void output_writer_attempt(struct output_writer *writer, const char *step_name);
 /* `bytes` are missing from a stream, or with STREAM_COUNT, an unknown amount from both. */
 void output_writer_gap(struct output_writer *writer, uint32_t stream, uint64_t bytes,
 		       struct bytes reason);
-/* Put a line in place of a cut in raw output. Clients expect that transfer to succeed. */
-void output_writer_mark_cut(const struct output_writer *writer, uint32_t stream, uint64_t bytes);
 /* Write what was held back. Call at the end of an attempt. */
 void output_writer_flush(struct output_writer *writer);

@@ -488,6 +488,9 @@ static void end_child(struct children *c, struct child *child, uint64_t now_us, 
 	children_watch_survivors(c, child, now_us);
 	if (output_pump_close(&child->pump))
 		output_watch_finish(&child->output, c->inotify_fd, size);
+	/* Readers find a gap where a file ends before the reported size. */
+	for (uint32_t i = 0; i < STREAM_COUNT; i++)
+		size[i] += child->pump.lost_bytes[i];
 	out->exited.out_size = size[STREAM_OUT];
 	out->exited.err_size = size[STREAM_ERR];
 	describe_memory(c, child, now_us, out);
@@ -497,7 +500,7 @@ static void end_child(struct children *c, struct child *child, uint64_t now_us, 
 		out->wall_us =
 			files_helper_end_time_us(child->output.paths[STREAM_OUT], out->wall_us);
 	out->exited.clean = !out->exited.awaits_packer && recycle_directory(c, child, size, now_us);
-	out->exited.output_lost = child->pump.output_lost;
+	out->exited.output_lost = output_pump_has_lost(&child->pump);
 	if (is_ours && child->uses_image_cache)
 		janitor_schedule_sweep(&c->janitor, now_us);
 	if (child->has_limits)

@@ -92,8 +92,8 @@ function sourceFilters(job, steps) {
  */
 async function downloadOutput({ id }, url) {
   const content = await getBytes(url).catch((error) => {
-    throw error.status !== 0 ? error : new Error('Cannot download the whole output: a node does not respond, or no ' +
-      `longer has a part of it. “witan logs ${shortId(id)}” gives the reason, and prints what remains.`);
+    throw error.status !== 0 ? error : new Error('Cannot download the whole output: a part of it was cut or lost, ' +
+      `or a node does not respond. “witan logs ${shortId(id)}” gives the reason, and prints what remains.`);
   });
   saveBlob(content, `${id}.log`);
 }

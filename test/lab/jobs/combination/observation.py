@@ -2,6 +2,7 @@
 import collections
 import contextlib
 import datetime
+import http.client
 import io
 import re
 import tarfile
@@ -17,7 +18,6 @@ from .site import ACCOUNTS, PATIENCE_S, until
 ISOLATED_UIDS = range(2013265920, 2080374784)
 SOON_S = PATIENCE_S / 8  # for what should follow at once
 FILLER_BYTES = 1000000
-CUT_MARK = re.compile(r"\nwitan: \.\.\. \d+ bytes of stdout cut out here \.\.\.\n")
 NOTICES = re.compile(r"witan: warning: the job was killed, so its result files may be unfinished|"
                      r"witan-slurm: error: job \d+ was (cancelled or requeued|stopped by its time limit)")
 
@@ -117,12 +117,14 @@ def read_output(case, index, record, rows):
     for row in rows:
         for stream in places:
             path = f"{case.path(index)}/output?stream={stream}&step={row['step']}&attempt={row['attempt']}"
-            response = case.api.request("GET", path)
+            try:
+                response = case.api.request("GET", path)
+            except http.client.IncompleteRead as error:
+                case.require(case.job["max_output"], f"{stream} has a gap")
+                places[stream] += error.partial.decode() + "\n"
+                continue
             if response.status == 200:
-                text = response.data.decode()
-                if case.job["max_output"]:
-                    text = CUT_MARK.sub("", text)
-                places[stream] += text + "\n"
+                places[stream] += response.data.decode() + "\n"
     suffix = record["number" if case.job["route"] == "sbatch" else "id"]
     slurm_id = f"{case.record()['number']}_{index}" if index else record["number"]
     files = {"stdout_file": case.folder / f"stdout.{suffix}", "stderr_file": case.folder / f"stderr.{suffix}",

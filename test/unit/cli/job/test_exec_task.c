@@ -204,7 +204,20 @@ static void output_that_is_too_much_to_keep_is_said_to_be_cut(void **state)
 	assert_true(s->errand.done);
 	assert_int_equal(s->errand.output[STREAM_OUT].len, EXEC_LINE_MAX);
 	assert_non_null(strstr(s->is.reason, "output truncated at"));
-	assert_int_equal(s->is.code, EXIT_OK);
+	assert_int_equal(s->is.code, EXIT_RUN_FAILED);
+}
+
+static void a_gap_fails_a_command_that_succeeded(void **state)
+{
+	struct stand *s = *state;
+	const struct output_chunk after_gap = {.offset = {4, 0}, .body = {BYTES("end\n")}};
+
+	assert_int_equal(output_chunk_encode(&after_gap, &s->body), OK);
+	answer(s, s->errand.output_request_id, EXIT_OK);
+	answer_news(s, JOB_DONE, "", "");
+	assert_true(s->errand.done);
+	assert_kept(s, STREAM_OUT, BYTES("end\n"));
+	assert_int_equal(s->is.code, EXIT_RUN_FAILED);
 }
 
 #define FRESH(test) cmocka_unit_test_setup_teardown(test, begin, end)
@@ -212,6 +225,7 @@ static void output_that_is_too_much_to_keep_is_said_to_be_cut(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		FRESH(a_gap_fails_a_command_that_succeeded),
 		FRESH(a_clock_that_is_off_keeps_no_job_out),
 		FRESH(a_good_job_without_all_of_its_output_is_no_success),
 		FRESH(one_that_its_worker_refused_waits_again),

@@ -98,7 +98,7 @@ static void what_is_written_by_name_keeps_its_place(void **state)
 		say(w->write[STREAM_OUT], "c");
 		say_by_name(w->write[STREAM_ERR], "y");
 		ends(w);
-		assert_false(w->pump.output_lost);
+		assert_false(output_pump_has_lost(&w->pump));
 		assert_file(w->out, threads ? "abcabc" : "abc");
 		assert_file(w->err, threads ? "xyxy" : "xy");
 	}
@@ -134,7 +134,7 @@ static void who_was_left_behind_and_writes_for_ever_holds_up_nobody(void **state
 		;
 	ends(w);
 	assert_int_equal(waitpid(left, NULL, 0), left); /* nobody reads any more */
-	assert_false(w->pump.output_lost);
+	assert_false(output_pump_has_lost(&w->pump));
 }
 
 static void where_somebody_removed_the_directory_nothing_is_lost(void **state)
@@ -144,7 +144,7 @@ static void where_somebody_removed_the_directory_nothing_is_lost(void **state)
 	begin(w, "/nowhere/out");
 	say(w->write[STREAM_OUT], "a");
 	ends(w);
-	assert_false(w->pump.output_lost);
+	assert_false(output_pump_has_lost(&w->pump));
 }
 
 static void who_wrote_nothing_has_no_files(void **state)
@@ -167,7 +167,7 @@ static void what_a_file_does_not_take_is_lost_and_holds_up_nobody(void **state)
 	assert_true(output_pump_start(&w->pump));
 	assert_int_equal(write(w->write[STREAM_OUT], much, sizeof(much)), sizeof(much));
 	ends(w);
-	assert_true(w->pump.output_lost);
+	assert_int_equal(w->pump.lost_bytes[STREAM_OUT], sizeof(much));
 }
 
 int main(void)
