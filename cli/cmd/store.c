@@ -151,10 +151,10 @@ static int run_retire(struct command_context *ctx)
 }
 
 static const struct command_option backup_options[] = {
-	{.name = "--with-files",
-	 .help = "Include the uploads, standard input and checkpoints of unfinished jobs, services "
-		 "and "
-		 "calendar entries, and replicated results"},
+	{.name = "--without-files",
+	 .help = "Leave out uploads, checkpoints and results. Jobs and services that need them "
+		 "cannot run after a restore"},
+	{.name = "--with-files", .help = "The default", .hidden = true},
 	{0},
 };
 
@@ -186,7 +186,7 @@ static const struct command subcommands[] = {
 	},
 	{
 		.name = "backup",
-		.summary = "Save the cluster state to a file",
+		.summary = "Save the cluster state and the schedulers' files",
 		.description = "Needs a director, and in secure mode an admin. The file is "
 			       "encrypted and has every change acknowledged before the command "
 			       "began. Keep a copy of the keyring too, or in secure mode of a "

@@ -26,8 +26,8 @@ struct download {
 	const char *path;
 	FILE *file; /* temporary, next to `path` */
 	struct backup_request next;
-	bool needs_files;
 	struct buffer file_list;
+	struct left_out_files left_out;
 };
 
 static int fail_write(const char *path)
@@ -64,7 +64,7 @@ static int download(struct download *d)
 		if (may_start_over && retry_wait(&retry)) {
 			if (fseek(d->file, 0, SEEK_SET) != 0 || ftruncate(fileno(d->file), 0) != 0)
 				return fail_write(d->path);
-			d->next = (struct backup_request){.with_files = d->next.with_files};
+			d->next.session = d->next.offset = 0;
 			buffer_clear(&d->file_list);
 			continue;
 		}
@@ -79,13 +79,13 @@ static int download(struct download *d)
 		d->next.session = chunk.session;
 		d->next.offset += chunk.data.len;
 	}
-	d->needs_files = chunk.needs_files;
 	if (d->next.with_files && chunk.file_key.len != BACKUP_KEY_LEN)
 		return fail_bad_response();
-	const int code = d->next.with_files
-				 ? backup_files_append(d->client, buffer_bytes(&d->file_list),
-						       chunk.file_key.data, d->file, d->path)
-				 : EXIT_OK;
+	const int code =
+		d->next.with_files
+			? backup_files_append(d->client, buffer_bytes(&d->file_list),
+					      chunk.file_key.data, d->file, d->path, &d->left_out)
+			: EXIT_OK;
 
 	if (code != EXIT_OK)
 		return code;
@@ -104,12 +104,48 @@ static int rename_durably(const char *from, const char *to)
 	return rename(from, to) == 0 && fsync(dir_fd) == 0 ? EXIT_OK : fail_write(to);
 }
 
+/* The earlier backup may have the last copy of a file that this one lacks, so it is not replaced. */
+static int keep_incomplete_backup(const struct download *d, const char *temp)
+{
+	char path[PATH_MAX];
+
+	snprintf(path, sizeof(path), "%s.incomplete", d->path);
+	const int code = rename_durably(temp, path);
+
+	if (code != EXIT_OK)
+		return code;
+	return fail(EXIT_ERROR,
+		    "no running scheduler has intact files for %s; %s was not written, but %s has "
+		    "everything else. Start any scheduler that is down; otherwise cancel those "
+		    "jobs, and put those services and calendar entries again",
+		    holder_list_text(&d->left_out.lost).s, d->path, path);
+}
+
+static int keep_backup(const struct download *d, const char *temp)
+{
+	if (d->left_out.lost.count > 0)
+		return keep_incomplete_backup(d, temp);
+	const int code = rename_durably(temp, d->path);
+
+	if (code != EXIT_OK)
+		return code;
+	printf("wrote %s (%" PRIu64 " bytes); restoring it needs this cluster's keyring, or in "
+	       "secure mode a scheduler's credentials\n",
+	       d->path, d->next.offset);
+	if (d->left_out.unstored.count > 0)
+		printf("it leaves out files that the schedulers do not store: %s\n",
+		       holder_list_text(&d->left_out.unstored).s);
+	return EXIT_OK;
+}
+
 int store_backup_run(struct command_context *ctx)
 {
 	struct download d = {.client = ctx->client, .path = ctx->line->arguments[0]};
 	char temp[PATH_MAX];
 	struct stat st;
 
+	if (option_is_set(ctx->line, "--with-files") && option_is_set(ctx->line, "--without-files"))
+		return fail(EXIT_USAGE, "give either --with-files or --without-files");
 	/* The rename would replace a device or a link, instead of writing to it. */
 	if (!strcmp(d.path, "-") || (lstat(d.path, &st) == 0 && !S_ISREG(st.st_mode)))
 		return fail(EXIT_USAGE, "cannot write a backup to %s: not a regular file", d.path);
@@ -124,24 +160,15 @@ int store_backup_run(struct command_context *ctx)
 		return fail_write(d.path);
 	d.file = fdopen(fd, "w");
 	must(d.file);
-	d.next.with_files = option_is_set(ctx->line, "--with-files");
+	d.next.with_files = d.next.lists_all = !option_is_set(ctx->line, "--without-files");
 	buffer_init(&d.file_list, SIZE_MAX / 2);
 	code = download(&d);
 	buffer_fini(&d.file_list);
 	if (fclose(d.file) != 0 && code == EXIT_OK)
 		code = fail_write(d.path);
 	if (code == EXIT_OK)
-		code = rename_durably(temp, d.path);
-	if (code != EXIT_OK) {
+		code = keep_backup(&d, temp);
+	if (code != EXIT_OK)
 		unlink(temp);
-		return code;
-	}
-	printf("wrote %s (%" PRIu64 " bytes); restoring it needs this cluster's keyring, or in "
-	       "secure mode a scheduler's credentials\n",
-	       d.path, d.next.offset);
-	if (d.needs_files && !d.next.with_files)
-		fail(EXIT_OK,
-		     "warning: the backup leaves out the uploads, checkpoints or replicated "
-		     "results that its jobs need; add --with-files to include them");
-	return EXIT_OK;
+	return code;
 }

@@ -34,6 +34,7 @@ struct restore {
 	const char *key_file; /* for a cluster of `witan agent`; otherwise NULL */
 	const char *path;
 	struct backup_reader backup;
+	bool has_files; /* at least one */
 	struct store_copy *target;
 };
 
@@ -53,11 +54,10 @@ static int fail_backup(const char *path, enum err err)
 	return fail(EXIT_ERROR, "%s is damaged or incomplete; use another backup", path);
 }
 
-/* Files are verified, and are saved if there is a `data_dir`. */
-static int read_backup(const struct restore *r, struct backup_reader *backup, const char *data_dir)
+static int parse_backup(const struct restore *r, struct backup_reader *backup,
+			struct backup_files *files)
 {
 	const struct credentials *credentials = &r->credentials;
-	struct backup_files files = {.data_dir = data_dir};
 	const char *path = r->path;
 	FILE *file = fopen(path, "re");
 	uint8_t chunk[BUFSIZ];
@@ -69,7 +69,7 @@ static int read_backup(const struct restore *r, struct backup_reader *backup, co
 	if (!sodium_is_zero(credentials->shared_store_key, sizeof(credentials->shared_store_key)))
 		backup->fallback_key = credentials->shared_store_key;
 	backup->take_file_record = backup_files_take_record;
-	backup->context = &files;
+	backup->context = files;
 	while (file && err == OK && !feof(file) && !ferror(file))
 		err = backup_read(backup, bytes_of(chunk, fread(chunk, 1, sizeof(chunk), file)));
 	if (!file || ferror(file))
@@ -77,41 +77,62 @@ static int read_backup(const struct restore *r, struct backup_reader *backup, co
 	if (file)
 		fclose(file);
 	backup->context = NULL;
-	if (backup_files_finish(&files) != EXIT_OK)
-		code = EXIT_ERROR;
-	if (code != EXIT_OK)
-		return code;
+	if (code != EXIT_OK || files->write_error != 0)
+		return EXIT_ERROR;
 	if (err == OK)
 		err = backup_reader_is_complete(backup) ? restored_state_prepare(backup->map)
 							: ERR_TRUNCATED;
-	if (err != OK)
-		return fail_backup(path, err);
-	if (!data_dir)
-		printf("%s is intact: store %s, generation %" PRIu64 ", taken %s\n", path,
-		       id_text(backup->origin.store).s, backup->origin.generation,
-		       text_time(backup->origin.wall_us).s);
-	if (backup->origin.has_files)
-		printf("%s %" PRIu64 " file(s), %" PRIu64 " bytes\n",
-		       data_dir ? "restored" : "it includes", files.count, files.bytes);
+	return err == OK ? EXIT_OK : fail_backup(path, err);
+}
+
+static void describe_backup(const struct restore *r, const struct backup_files *files)
+{
+	const struct backup_origin *origin = &r->backup.origin;
+
+	printf("%s is intact: store %s, generation %" PRIu64 ", taken %s\n", r->path,
+	       id_text(origin->store).s, origin->generation, text_time(origin->wall_us).s);
+	if (origin->has_files)
+		printf("it includes %" PRIu64 " file(s), %" PRIu64 " bytes\n", files->count,
+		       files->bytes);
+	backup_files_print_missing(files, r->backup.map);
 	fflush(stdout);
-	return EXIT_OK;
+}
+
+static int verify_backup(struct restore *r)
+{
+	struct backup_files files;
+
+	backup_files_init(&files, NULL);
+	const int code = parse_backup(r, &r->backup, &files);
+
+	if (code == EXIT_OK)
+		describe_backup(r, &files);
+	r->has_files = files.count > 0;
+	return backup_files_finish(&files) == EXIT_OK ? code : EXIT_ERROR;
 }
 
 /* Reads the backup a second time. Its last nonce depends on all of its content. */
 static int restore_files(const struct restore *r)
 {
 	struct backup_reader again;
+	struct backup_files files;
 
 	/* The scheduler would otherwise delete the restored files with it. */
 	if (!blob_cache_discard(r->install.data_dir))
 		return fail(EXIT_ERROR, "cannot delete the worker's cache in %s/files: %s",
 			    r->install.data_dir, strerror(errno));
 	file_owner_adopt(r->install.data_dir);
-	int code = read_backup(r, &again, r->install.data_dir);
+	backup_files_init(&files, r->install.data_dir);
+	int code = parse_backup(r, &again, &files);
 
+	if (backup_files_finish(&files) != EXIT_OK)
+		code = EXIT_ERROR;
 	if (code == EXIT_OK &&
 	    memcmp(again.cipher.nonce, r->backup.cipher.nonce, BACKUP_NONCE_LEN) != 0)
 		code = fail(EXIT_ERROR, "%s was replaced during the restore; try again", r->path);
+	if (code == EXIT_OK)
+		printf("restored %" PRIu64 " file(s), %" PRIu64 " bytes\n", files.count,
+		       files.bytes);
 	backup_reader_fini(&again);
 	return code;
 }
@@ -162,7 +183,7 @@ static int write_target(struct restore *r, bool overwrite)
 	const struct copy_identity identity = restored_identity(r);
 	int code = r->target->ops->check_target(r->target, &identity, overwrite);
 
-	if (code == EXIT_OK && r->backup.origin.has_files)
+	if (code == EXIT_OK && r->has_files)
 		code = restore_files(r);
 	if (code == EXIT_OK)
 		code = store_copy_stage_verified(r->target, &identity, r->backup.map);
@@ -314,9 +335,9 @@ static int run_restore(struct restore *r, const struct command_context *ctx)
 		return fail(EXIT_CONFIG,
 			    "a worker's credentials cannot decrypt a backup; use a scheduler's");
 	r->path = ctx->line->arguments[0];
-	int code = read_backup(r, &r->backup, NULL);
+	int code = verify_backup(r);
 
-	if (code == EXIT_OK && r->backup.origin.has_files && !option_is_set(ctx->line, "--check") &&
+	if (code == EXIT_OK && r->has_files && !option_is_set(ctx->line, "--check") &&
 	    (stat(r->path, &st) != 0 || !S_ISREG(st.st_mode)))
 		code = fail(EXIT_USAGE,
 			    "a backup with files is read twice; save %s as a regular file first",

@@ -4,7 +4,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
-#include <search.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -12,171 +11,155 @@
 #include "cli/base/fail.h"
 #include "cli/base/retry.h"
 #include "cli/client/arguments.h"
-#include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "core/os/fd.h"
-#include "sched/api/files.h"
-#include "sched/proto/files/blob_parts.h"
+#include "sched/api/backup_appender.h"
 
-/* For an election, and for a director that first has to fetch or verify the blob. */
-#define PATIENCE_MS           30000
-#define PATIENCE_BYTES_PER_MS 5000u
-#define DAMAGED_TRIES_MAX     3u
+#define DAMAGED_TRIES_MAX 3u
 /* A scheduler deletes such a file when it starts. */
 #define PARTIAL_PATH BLOB_DIRECTORY "/partial-restore"
 
 /* --- Backup --- */
 
-struct appender {
+struct file_download {
 	struct client *client;
 	FILE *file;
 	const char *path;
-	struct backup_cipher cipher;
-	struct bytes needed_by;
-	void *added; /* a tsearch() tree of blob ids, as text */
-	struct buffer record;
+	struct backup_appender *appender;
+	struct buffer records;
 };
 
-static int fail_write(const struct appender *a)
+enum blob_result { BLOB_COPIED, BLOB_IS_MISSING, BLOB_IS_DAMAGED };
+
+static int fail_write(const struct file_download *d)
 {
-	return fail(EXIT_ERROR, "cannot write %s: %s", a->path, strerror(errno));
+	return fail(EXIT_ERROR, "cannot write %s: %s", d->path, strerror(errno));
 }
 
-static int fail_blob(const struct appender *a, int code, const char *why)
+static int write_records(struct file_download *d)
 {
-	return fail(code, "cannot back up a file that is needed for %.*s: %s; %s was not written",
-		    BYTES_ARG(a->needed_by), why, a->path);
+	const bool is_written = fwrite(d->records.data, d->records.len, 1, d->file) == 1;
+
+	buffer_clear(&d->records);
+	return is_written ? EXIT_OK : fail_write(d);
 }
 
-static int write_record(struct appender *a, struct bytes plain)
+/* Leaves `out` empty if no running scheduler has the blob. */
+static int read_chunk(const struct file_download *d, struct bytes *out)
 {
-	buffer_clear(&a->record);
-	backup_write_record(&a->cipher, plain, &a->record);
-	return fwrite(a->record.data, a->record.len, 1, a->file) == 1 ? EXIT_OK : fail_write(a);
-}
+	struct blob_request request = d->appender->request;
+	struct retry retry = retry_within(RETRY_PROGRESS, backup_read_patience_ms(&request.id));
+	struct client *c = d->client;
 
-static int read_chunk(const struct appender *a, struct blob_request *request, struct bytes *out)
-{
-	struct retry retry = retry_within(
-		RETRY_PROGRESS, PATIENCE_MS + (int64_t)(request->id.size / PATIENCE_BYTES_PER_MS));
-	struct client *c = a->client;
-
-	for (bool may_be_missing = true;; (void)retry_wait(&retry)) {
+	/* A director that has just found its own copy missing asks the others next. */
+	for (bool is_second_try = false;; (void)retry_wait(&retry)) {
 		const int code =
 			client_try(c, RPC_BACKUP_READ, id_none,
-				   ARGUMENTS(blob_request_encode, request), BACKUP_IDLE_MS, out);
+				   ARGUMENTS(blob_request_encode, &request), BACKUP_IDLE_MS, out);
 		const bool may_pass = code == EXIT_NO_DIRECTOR || code == EXIT_TIMEOUT;
 
-		request->was_damaged = false;
+		request.was_damaged = false;
 		if (*c->interrupted)
-			return fail(EXIT_INTERRUPTED, "interrupted; %s was not written", a->path);
+			return fail(EXIT_INTERRUPTED, "interrupted; %s was not written", d->path);
 		if (code == EXIT_OK)
-			return out->len == min_u64(request->id.size - request->offset,
-						   FILE_CHUNK_MAX)
-				       ? EXIT_OK
-				       : fail_bad_response();
-		/* A director that has just found its own copy missing asks the others next. */
-		if (may_pass ? retry_is_over(&retry) : !may_be_missing)
-			return fail_blob(a, code, c->error);
-		may_be_missing = may_be_missing && may_pass;
+			return out->len > 0 ? EXIT_OK : fail_bad_response();
+		if (is_second_try && code == blob_state_error(BLOB_MISSING).code) {
+			*out = (struct bytes){0};
+			return EXIT_OK;
+		}
+		if (may_pass ? retry_is_over(&retry) : is_second_try)
+			return fail(code,
+				    "cannot back up a file that is needed for %.*s: %s; %s was not "
+				    "written",
+				    BYTES_ARG(d->appender->line.needed_by), c->error, d->path);
+		is_second_try = is_second_try || !may_pass;
 	}
 }
 
-/* Also leaves the content of a root in `root`. */
-static int copy_blob(struct appender *a, struct blob_request request, struct buffer *root,
-		     bool *is_intact)
+static int copy_blob(struct file_download *d, enum blob_result *result)
 {
-	int code = write_record(a, bytes_str(blob_id_text(&request.id).s));
-	struct blob_hash hash;
-	struct bytes data = {0};
+	*result = BLOB_COPIED;
+	while (d->appender->is_reading) {
+		struct bytes chunk;
+		int code = read_chunk(d, &chunk);
 
-	if (request.id.parts_size > 0)
-		buffer_clear(root);
-	/* A pack that its owner has built wrongly is copied as it is, and stops no backup. */
-	blob_hash_init(&hash, &request.id, BLOB_CHECK_CRC);
-	for (; code == EXIT_OK && request.offset < request.id.size; request.offset += data.len) {
-		code = read_chunk(a, &request, &data);
 		if (code != EXIT_OK)
 			return code;
-		if (request.id.parts_size > 0 && buffer_append(root, data) != OK)
-			return fail_bad_response();
-		blob_hash_update(&hash, data);
-		code = write_record(a, data);
-	}
-	*is_intact = blob_hash_matches(&hash);
-	return code;
-}
+		if (chunk.len == 0) {
+			*result = BLOB_IS_MISSING;
+			return EXIT_OK;
+		}
+		const enum err err = backup_appender_take(d->appender, chunk, &d->records);
 
-static int compare_text(const void *a, const void *b)
-{
-	return strcmp(a, b);
-}
-
-/* Does nothing for a blob that is in the backup already. */
-static int add_blob(struct appender *a, const struct blob_id *id, struct buffer *root)
-{
-	const struct blob_text text = blob_id_text(id);
-	const struct backup_cipher cipher = a->cipher;
-
-	if (tfind(text.s, &a->added, compare_text))
-		return EXIT_OK;
-	const off_t start = ftello(a->file);
-	const bool is_added = tsearch(must_strdup(text.s), &a->added, compare_text);
-
-	must(is_added);
-	for (uint32_t i = 0; i < DAMAGED_TRIES_MAX; i++) {
-		bool is_intact = false;
-		const struct blob_request request = {
-			.id = *id, .was_damaged = i > 0, .knows_heads = blob_parts_have_heads(id)};
-		const int code = copy_blob(a, request, root, &is_intact);
-
-		if (code != EXIT_OK || is_intact)
+		if (err == ERR_CORRUPT) {
+			*result = BLOB_IS_DAMAGED;
+			return EXIT_OK;
+		}
+		code = err == OK ? write_records(d) : fail_bad_response();
+		if (code != EXIT_OK)
 			return code;
-		a->cipher = cipher; /* the next try overwrites the same range */
-		if (fseeko(a->file, start, SEEK_SET) != 0)
-			return fail_write(a);
 	}
-	return fail_blob(a, EXIT_ERROR, "it does not match its hash");
+	return EXIT_OK;
 }
 
-static int add_with_parts(struct appender *a, const struct blob_id *id)
+static int add_blob(struct file_download *d)
 {
-	struct blob_parts parts = {0};
-	AUTO_BUFFER root = BUFFER_INIT(BLOB_ROOT_SIZE_MAX);
+	const off_t start = ftello(d->file);
 
-	int code = add_blob(a, id, &root);
+	for (uint32_t tries = 1;; tries++) {
+		enum blob_result result;
+		const int code = copy_blob(d, &result);
 
-	if (code == EXIT_OK && root.len > 0 && blob_parts_decode(buffer_bytes(&root), &parts) != OK)
-		code = fail_blob(a, EXIT_ERROR, "its list of parts is invalid");
-	for (uint32_t i = 0; code == EXIT_OK && i < parts.count; i++) {
-		const struct blob_id part = blob_parts_at(&parts, i, id->uid);
+		if (code != EXIT_OK || result == BLOB_COPIED)
+			return code;
+		buffer_clear(&d->records);
+		if (fseeko(d->file, start, SEEK_SET) != 0 || ftruncate(fileno(d->file), start) != 0)
+			return fail_write(d);
+		if (result == BLOB_IS_MISSING || tries == DAMAGED_TRIES_MAX) {
+			backup_appender_skip_blob(d->appender);
+			return EXIT_OK;
+		}
+		backup_appender_repeat_blob(d->appender);
+	}
+}
 
-		code = add_blob(a, &part, &root);
+static int add_all_blobs(struct file_download *d, struct left_out_files *left_out)
+{
+	const struct backup_line *line = &d->appender->line;
+	int code = EXIT_OK;
+
+	while (code == EXIT_OK) {
+		switch (backup_appender_next(d->appender)) {
+		case APPEND_READ:
+			code = add_blob(d);
+			break;
+		case APPEND_LEFT_OUT:
+			holder_list_add(line->place == BACKUP_PINNED ? &left_out->lost
+								     : &left_out->unstored,
+					line->needed_by);
+			break;
+		case APPEND_DONE:
+			backup_appender_finish(d->appender, &d->records);
+			return write_records(d);
+		case APPEND_MALFORMED:
+			return fail_bad_response();
+		}
 	}
 	return code;
 }
 
 int backup_files_append(struct client *c, struct bytes list, const uint8_t key[BACKUP_KEY_LEN],
-			FILE *file, const char *path)
+			FILE *file, const char *path, struct left_out_files *left_out)
 {
-	uint8_t own_key[BACKUP_KEY_LEN]; /* `key` may borrow from the client */
-	struct appender a = {.client = c, .file = file, .path = path, .cipher.store_key = own_key};
-	int code = EXIT_OK;
-	struct blob_id id;
+	struct file_download d = {.client = c,
+				  .file = file,
+				  .path = path,
+				  .appender = backup_appender_open(list, key),
+				  .records = BUFFER_INIT(FRAME_MAX)};
+	const int code = add_all_blobs(&d, left_out);
 
-	memcpy(own_key, key, sizeof(own_key));
-	buffer_init(&a.record, FRAME_MAX);
-	while (code == EXIT_OK && list.len > 0) {
-		const struct bytes line = bytes_split(list, '\n', &list);
-
-		code = blob_id_parse(bytes_split(line, ' ', &a.needed_by), &id) == OK
-			       ? add_with_parts(&a, &id)
-			       : fail_bad_response();
-	}
-	if (code == EXIT_OK)
-		code = write_record(&a, BYTES(""));
-	tdestroy(a.added, free);
-	buffer_fini(&a.record);
+	backup_appender_close(d.appender);
+	buffer_fini(&d.records);
 	return code;
 }
 
@@ -232,12 +215,29 @@ static bool sync_directory(const struct backup_files *files, const char *name)
 	return fd >= 0 && fsync(fd) == 0;
 }
 
+void backup_files_init(struct backup_files *files, const char *data_dir)
+{
+	*files = (struct backup_files){.data_dir = data_dir, .included = kv_open(SIZE_MAX / 2)};
+	buffer_init(&files->root, BLOB_ROOT_SIZE_MAX);
+}
+
+static bool end_file(struct backup_files *files)
+{
+	if (!blob_hash_matches(&files->hash))
+		return false;
+	if (kv_put(files->included, bytes_str(blob_id_text(&files->id).s),
+		   buffer_bytes(&files->root)) != OK)
+		return false;
+	return !files->partial || check_write(files, save_partial(files));
+}
+
 static bool begin_file(struct backup_files *files, struct bytes name)
 {
 	if (blob_id_parse(name, &files->id) != OK)
 		return false;
 	files->left = files->id.size;
 	files->count++;
+	buffer_clear(&files->root);
 	files->bytes += files->id.size;
 	blob_hash_init(&files->hash, &files->id, BLOB_CHECK_CRC);
 	return !files->data_dir || check_write(files, create_partial(files));
@@ -258,14 +258,59 @@ bool backup_files_take_record(void *context, struct bytes record)
 	    (files->partial &&
 	     !check_write(files, fwrite(record.data, record.len, 1, files->partial) == 1)))
 		return false;
+	if (files->id.parts_size > 0 && buffer_append(&files->root, record) != OK)
+		return false;
 	blob_hash_update(&files->hash, record);
 	files->left -= record.len;
-	return files->left > 0 || (blob_hash_matches(&files->hash) &&
-				   (!files->partial || check_write(files, save_partial(files))));
+	return files->left > 0 || end_file(files);
+}
+
+static bool find_blob(const struct backup_files *files, const struct blob_id *id,
+		      struct bytes *root)
+{
+	return kv_get(files->included, bytes_str(blob_id_text(id).s), root) == OK;
+}
+
+/* With its parts. */
+static bool is_included(const struct backup_files *files, const struct blob_id *id)
+{
+	struct blob_parts parts = {0};
+	struct bytes root, unused;
+
+	if (id->size == 0)
+		return true;
+	if (!find_blob(files, id, &root))
+		return false;
+	if (id->parts_size > 0 && blob_parts_decode(root, &parts) != OK)
+		return false;
+	for (uint32_t i = 0; i < parts.count; i++) {
+		const struct blob_id part = blob_parts_at(&parts, i, id->uid);
+
+		if (!find_blob(files, &part, &unused))
+			return false;
+	}
+	return true;
+}
+
+void backup_files_print_missing(const struct backup_files *files, const struct kv *map)
+{
+	struct bytes key = {0}, record;
+	struct job_files needed;
+
+	while (kv_next(map, key, &key, &record) == OK) {
+		if (references_to_restore(key, record, &needed) != NEED_ACTIVE)
+			continue;
+		if (!is_included(files, &needed.upload) || !is_included(files, &needed.input) ||
+		    !is_included(files, &needed.checkpoint.blob))
+			printf("it lacks files that are needed for %s\n",
+			       references_holder_text(key).s);
+	}
 }
 
 int backup_files_finish(struct backup_files *files)
 {
+	kv_close(files->included);
+	buffer_fini(&files->root);
 	if (files->partial) {
 		fclose(files->partial);
 		(void)unlink(data_path(files, PARTIAL_PATH).s);

@@ -5,14 +5,20 @@
 #include <stdio.h>
 
 #include "cli/client/local.h"
+#include "sched/api/holder_list.h"
 #include "sched/proto/files/blob_hash.h"
 #include "sched/state/backup_file.h"
 
+struct left_out_files {
+	struct holder_list lost;     /* the schedulers should have had them */
+	struct holder_list unstored; /* they are on workers, or were evicted */
+};
+
 /* Download, verify and append the blobs in `list` (see backup_response), and their parts. */
 int backup_files_append(struct client *c, struct bytes list, const uint8_t key[BACKUP_KEY_LEN],
-			FILE *file, const char *path);
+			FILE *file, const char *path, struct left_out_files *left_out);
 
-/* Verifies the files of a backup that is being read. Initialize it with zeros. */
+/* Verifies the files of a backup that is being read. */
 struct backup_files {
 	struct blob_hash hash;
 	const char *data_dir; /* where to save them, or NULL */
@@ -20,10 +26,15 @@ struct backup_files {
 	uint64_t left; /* of `id` */
 	FILE *partial;
 	uint64_t count, bytes;
-	int write_error; /* an errno */
+	int write_error;     /* an errno */
+	struct buffer root;  /* the content of `id`, if that has parts */
+	struct kv *included; /* by the text of a blob's id: the list of its parts, if any */
 };
 
+void backup_files_init(struct backup_files *files, const char *data_dir);
 /* For backup_reader.take_file_record. */
 bool backup_files_take_record(void *context, struct bytes record);
-/* Fails if a write has failed. */
+/* After the last record: print each job, service and calendar entry in `map` that lacks a file. */
+void backup_files_print_missing(const struct backup_files *files, const struct kv *map);
+/* Releases `files`. Fails if a write has failed. */
 int backup_files_finish(struct backup_files *files);

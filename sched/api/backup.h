@@ -4,24 +4,26 @@
  * (sched/state/backup_file.h). Each chunk is sent once: after an error the client starts over.
  *
  * With `with_files`, the last responses list the blobs that the state needs. The client reads those
- * with RPC_BACKUP_READ: blob_request -> one chunk, and appends them to the file. */
+ * with RPC_BACKUP_READ: blob_request -> one chunk, and appends them to the file (backup_appender.h). */
 #pragma once
 
-#include "core/base/bytes.h"
+#include "sched/proto/files/job_files.h"
 
 struct backup_request {
 	uint64_t session;
 	uint64_t offset; /* bytes received so far */
 	bool with_files;
+	bool lists_all; /* also the files that are not BACKUP_PINNED */
 };
 
 struct backup_response {
 	uint64_t session;
 	bool is_last;
 	struct bytes data; /* borrowed */
-	bool needs_files;  /* the rows so far refer to blobs */
+	/* UPGRADE_FROM(0.6.0): stop setting this, which makes its CLI warn of a backup without files. */
+	bool needs_files;
 	/* Borrowed, and only with `with_files`. */
-	struct bytes files;    /* continues a text with a line `BLOB_ID what needs it` for each */
+	struct bytes files;    /* continues a text with a backup_line for each */
 	struct bytes file_key; /* in the last response */
 };
 
@@ -30,3 +32,20 @@ MUST_USE enum err backup_request_decode(struct bytes body, struct backup_request
 MUST_USE enum err backup_response_encode(const struct backup_response *response,
 					 struct buffer *out);
 MUST_USE enum err backup_response_decode(struct bytes body, struct backup_response *out);
+
+/* Where a needed file is, and so whether a backup has to include it. */
+enum backup_place {
+	BACKUP_PINNED,    /* `BLOB_ID what needs it`: a backup without it is incomplete */
+	BACKUP_SPARE,     /* `?BLOB_ID what needs it`: the schedulers may have evicted it */
+	BACKUP_ON_WORKER, /* `- what needs it`: no scheduler has it */
+};
+
+struct backup_line {
+	enum backup_place place;
+	struct blob_id id;
+	struct bytes needed_by; /* borrowed */
+};
+
+void backup_line_append(const struct backup_line *line, struct buffer *list);
+/* Take the first line off `list`. */
+MUST_USE enum err backup_line_next(struct bytes *list, struct backup_line *out);

@@ -4,7 +4,7 @@
 
 #include "core/base/limits.h"
 #include "core/base/must.h"
-#include "sched/api/backup.h"
+#include "sched/api/backup_appender.h"
 #include "sched/director/model/restored_state.h"
 #include "sched/state/backup_file.h"
 #include "test/fuzz/accepted.h"
@@ -33,6 +33,22 @@ static void read_at_each_stage(struct bytes input)
 	}
 }
 
+/* Read the input as a list of files, and also as the content of each. */
+static void append_files(struct bytes input)
+{
+	struct backup_appender *appender = backup_appender_open(input, store_key);
+	AUTO_BUFFER records = BUFFER_INIT(FRAME_MAX);
+	enum append_step step = APPEND_LEFT_OUT;
+
+	while (step == APPEND_READ || step == APPEND_LEFT_OUT) {
+		step = backup_appender_next(appender);
+		buffer_clear(&records);
+		if (step == APPEND_READ && backup_appender_take(appender, input, &records) != OK)
+			backup_appender_skip_blob(appender);
+	}
+	backup_appender_close(appender);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	uint8_t record[BODY_AT + PLAIN_MAX + TAG_LEN] = {0}, nonce[BACKUP_NONCE_LEN] = {0}, key[32];
@@ -42,6 +58,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	SOMETIMES(backup_request_decode(bytes_of(data, size), &request) == OK);
 	SOMETIMES(backup_response_decode(bytes_of(data, size), &response) == OK);
 	read_at_each_stage(bytes_of(data, size));
+	append_files(bytes_of(data, size));
 	if (size > PLAIN_MAX)
 		return 0;
 	put_u32(record, (uint32_t)(BACKUP_NONCE_LEN + size + TAG_LEN));

@@ -1,4 +1,4 @@
-/* Operations on the store: the status of its replicas, recovery and backups. */
+/* Operations on the store: the status of its replicas, and recovery. */
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -9,7 +9,6 @@
 #include "net/http/api/operations.h"
 #include "net/http/api/render.h"
 #include "net/http/api/value.h"
-#include "sched/api/backup.h"
 
 #define STATUS_TIMEOUT_MS 6000u /* long enough to detect a dead node */
 
@@ -159,53 +158,4 @@ const struct api_operation api_store_retire = {
 	.rpc = RPC_RETIRE,
 	.body = &retire_schema,
 	.response = &recovery_schema,
-};
-
-/* --- backup --- */
-
-static void request_chunk(struct exchange *x);
-
-static void on_chunk(struct api_call *call, struct bytes body)
-{
-	struct backup_request *next = call->state;
-	struct backup_response chunk;
-
-	if (backup_response_decode(body, &chunk) != OK || chunk.data.len == 0) {
-		api_fail_bad_response(call);
-		return;
-	}
-	if (!call->streaming)
-		exchange_add_header(call->x, "Content-Disposition",
-				    "attachment; filename=\"witan.backup\"");
-	if (!api_stream_begin(call))
-		return;
-	call->retry_window_ms = 0; /* the director sends each chunk once */
-	next->session = chunk.session;
-	next->offset += chunk.data.len;
-	exchange_stream_write(call->x, chunk.data, chunk.is_last ? NULL : request_chunk);
-	if (chunk.is_last)
-		exchange_stream_end(call->x, true);
-}
-
-static void request_chunk(struct exchange *x)
-{
-	struct api_call *call = x->state;
-
-	api_rpc(call, RPC_BACKUP, backup_request_encode(call->state, api_arguments(call)),
-		on_chunk);
-}
-
-static void start_backup(struct api_call *call)
-{
-	api_state_new(call, sizeof(struct backup_request), NULL);
-	request_chunk(call->x);
-}
-
-const struct api_operation api_store_backup = {
-	.id = "getBackup",
-	.summary = "Download an encrypted backup of the cluster state",
-	.description = "If the director changes meanwhile, the transfer fails.",
-	.handler = start_backup,
-	.rpc = RPC_BACKUP,
-	.response_type = "application/octet-stream",
 };

@@ -19,7 +19,7 @@ void rpc_handle_backup(struct director *d, const struct rpc_request *request,
 		if (!backup_continue(d, &args, reply))
 			reply_refuse(d, reply, EXIT_NO_DIRECTOR,
 				     "the backup timed out or the director changed; try again");
-	} else if (backup_begin(d, args.with_files, reply)) {
+	} else if (backup_begin(d, &args, reply)) {
 		txn_audit(d, pending_batches_current(&d->batches), reply, "store backup",
 			  args.with_files ? "with files" : "");
 	} else {

@@ -1,7 +1,6 @@
 /* Backups in progress. */
 #include "sched/director/control/role/backup.h"
 
-#include <stdio.h>
 #include <sys/param.h>
 
 #include "core/base/bytes_ops.h"
@@ -10,6 +9,7 @@
 #include "sched/api/file_references.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/reply.h"
+#include "sched/director/control/role/backup_list.h"
 #include "sched/director/control/role/failover.h"
 #include "sched/director/control/role/read_fence.h"
 #include "sched/director/control/txn.h"
@@ -26,6 +26,7 @@ enum backup_phase {
 };
 
 struct backup_session {
+	const struct director *director;
 	enum backup_phase phase;
 	struct backup_request expected; /* the client's next request */
 	struct reply_target reply;      /* of its latest request */
@@ -52,51 +53,21 @@ static void backup_fini(struct director *d)
 	}
 }
 
-/* `name` is that of a record of this kind. */
-static void list_file(struct backup_session *session, const struct blob_id *id,
-		      enum state_kind kind, struct bytes name)
-{
-	char line[sizeof(struct blob_text) + NAME_MAX_LEN + 64];
-	struct id job;
-
-	if (id->size == 0)
-		return;
-	session->needs_files = true;
-	if (!session->expected.with_files)
-		return;
-	if (kind == STATE_SERVICE || kind == STATE_CALENDAR) {
-		snprintf(line, sizeof(line), "%s %s %.*s\n", blob_id_text(id).s,
-			 kind == STATE_SERVICE ? "service" : "calendar entry",
-			 (int)MIN(name.len, NAME_MAX_LEN), (const char *)name.data);
-	} else {
-		memcpy(job.b, name.data, sizeof(job.b));
-		snprintf(line, sizeof(line), "%s %sjob %.8s\n", blob_id_text(id).s,
-			 kind == STATE_JOB ? "" : "the results of ", id_text(job).s);
-	}
-	buffer_must_append(&session->files, bytes_str(line));
-}
-
 static void list_files(void *context, struct bytes key, struct bytes record)
 {
 	struct backup_session *session = context;
-	struct result_copy copy;
 	struct job_files files;
-	struct bytes name;
-	const enum state_kind kind = state_key_kind(key, &name);
 
-	if ((session->needs_files && !session->expected.with_files) ||
-	    references_in_record(key, record, &files) != NEED_ACTIVE)
-		return;
-	/* A copy that no scheduler is known to have would make every backup fail. */
-	if (kind == STATE_RESULT_COPY &&
-	    (result_copy_decode(record, &copy) != OK || !copy_state_is_stored(copy.state)))
-		return;
-	list_file(session, &files.upload, kind, name);
-	list_file(session, &files.input, kind, name);
-	list_file(session, &files.checkpoint.blob, kind, name);
+	if (session->expected.with_files)
+		backup_list_add_row(session->director, key, record, session->expected.lists_all,
+				    &session->files);
+	else if (!session->needs_files)
+		session->needs_files = references_to_restore(key, record, &files) == NEED_ACTIVE &&
+				       references_any(&files);
 }
 
-bool backup_begin(struct director *d, bool with_files, const struct reply_target *reply)
+bool backup_begin(struct director *d, const struct backup_request *request,
+		  const struct reply_target *reply)
 {
 	/* Session ids are not 0, and differ between nodes and between boots. */
 	uint64_t first_id = (id_hash(d->config.self) ^ (d->config.boot << 24)) >> 1;
@@ -105,9 +76,11 @@ bool backup_begin(struct director *d, bool with_files, const struct reply_target
 		if (d->backup->sessions[i].phase != BACKUP_UNUSED)
 			continue;
 		d->backup->sessions[i] = (struct backup_session){
+			.director = d,
 			.phase = BACKUP_FENCING,
 			.expected = {.session = first_id + ++d->backup->started_count,
-				     .with_files = with_files},
+				     .with_files = request->with_files,
+				     .lists_all = request->lists_all},
 			.reply = *reply,
 			.expires_us = d->now_us + IDLE_US,
 			.rows = kv_snapshot(d->map),

@@ -14,7 +14,8 @@ struct director;
 extern const struct director_module backup_module;
 
 /* Start a session. Returns false, having sent nothing, if there are BACKUPS_MAX already. */
-bool backup_begin(struct director *d, bool with_files, const struct reply_target *reply);
+bool backup_begin(struct director *d, const struct backup_request *request,
+		  const struct reply_target *reply);
 /* Send the next chunk. Returns false, having sent nothing, if no session expects the request. */
 bool backup_continue(struct director *d, const struct backup_request *request,
 		     const struct reply_target *reply);

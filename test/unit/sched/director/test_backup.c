@@ -21,7 +21,8 @@ static struct backup_response fetch(struct world *w, struct backup_request *next
 
 	assert_int_equal(a->code, EXIT_OK);
 	assert_int_equal(backup_response_decode(bytes_of(a->body, a->len), &chunk), OK);
-	*next = (struct backup_request){chunk.session, next->offset + chunk.data.len, false};
+	*next = (struct backup_request){.session = chunk.session,
+					.offset = next->offset + chunk.data.len};
 	return chunk;
 }
 

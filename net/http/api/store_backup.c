@@ -1,0 +1,209 @@
+/* Streams a backup: the rows as the director sends them, and then the files. What has been sent cannot
+ * be taken back, so a file that is lost or damaged breaks off the transfer. */
+#include "net/http/api/operations.h"
+#include "net/http/api/value.h"
+#include "sched/api/backup_appender.h"
+
+/* A line has about 150 bytes. */
+#define FILE_LIST_MAX (256u << 20)
+
+struct backup_download {
+	struct backup_request next;
+	struct buffer file_list;
+	struct backup_appender *appender;
+	bool was_missing; /* the answer to the previous request */
+};
+
+static void download_fini(void *state)
+{
+	struct backup_download *download = state;
+
+	backup_appender_close(download->appender);
+	buffer_fini(&download->file_list);
+}
+
+/* --- Files --- */
+
+static void continue_files(struct exchange *x);
+
+static void fail_for_file(struct api_call *call)
+{
+	const struct backup_download *download = call->state;
+
+	api_fail(call, 409, NULL, "no running scheduler has an intact file for %.*s",
+		 BYTES_ARG(download->appender->line.needed_by));
+}
+
+static void on_damage_reported(struct api_call *call, struct bytes body)
+{
+	(void)body;
+	fail_for_file(call);
+}
+
+static void send_read(struct api_call *call, api_result_fn *done)
+{
+	const struct backup_download *download = call->state;
+
+	api_rpc(call, RPC_BACKUP_READ,
+		blob_request_encode(&download->appender->request, api_arguments(call)), done);
+}
+
+/* The schedulers then replace the damaged copy, so that the next backup can succeed. */
+static void report_damage(struct api_call *call)
+{
+	struct backup_download *download = call->state;
+
+	backup_appender_repeat_blob(download->appender);
+	call->failed = NULL;
+	call->retry_window_ms = 0;
+	send_read(call, on_damage_reported);
+}
+
+static void on_file_chunk(struct api_call *call, struct bytes body)
+{
+	struct backup_download *download = call->state;
+	AUTO_BUFFER records = BUFFER_INIT(FRAME_MAX);
+	const enum err err = backup_appender_take(download->appender, body, &records);
+
+	download->was_missing = false;
+	if (err == OK)
+		exchange_stream_write(call->x, buffer_bytes(&records), continue_files);
+	else if (err == ERR_CORRUPT)
+		report_damage(call);
+	else
+		api_fail_bad_response(call);
+}
+
+static bool on_file_failure(struct api_call *call, const struct rpc_response *response)
+{
+	struct backup_download *download = call->state;
+	struct backup_appender *appender = download->appender;
+
+	if (response->code != blob_state_error(BLOB_MISSING).code)
+		return false;
+	if (appender->line.place == BACKUP_SPARE && appender->request.offset == 0) {
+		backup_appender_skip_blob(appender);
+	} else if (download->was_missing) {
+		fail_for_file(call);
+		return true;
+	} else {
+		/* A director that has just found its own copy missing asks the others next. */
+		download->was_missing = true;
+	}
+	exchange_after(call->x, 0, continue_files);
+	return true;
+}
+
+static void finish_files(struct api_call *call)
+{
+	struct backup_download *download = call->state;
+	AUTO_BUFFER record = BUFFER_INIT(FRAME_MAX);
+
+	backup_appender_finish(download->appender, &record);
+	exchange_stream_write(call->x, buffer_bytes(&record), NULL);
+	exchange_stream_end(call->x, true);
+}
+
+static void continue_files(struct exchange *x)
+{
+	struct api_call *call = x->state;
+	struct backup_appender *appender = ((struct backup_download *)call->state)->appender;
+	enum append_step step = backup_appender_next(appender);
+
+	while (step == APPEND_LEFT_OUT && appender->line.place != BACKUP_PINNED)
+		step = backup_appender_next(appender);
+	switch (step) {
+	case APPEND_READ:
+		call->failed = on_file_failure;
+		call->retry_window_ms = backup_read_patience_ms(&appender->request.id);
+		send_read(call, on_file_chunk);
+		break;
+	case APPEND_LEFT_OUT:
+		fail_for_file(call);
+		break;
+	case APPEND_DONE:
+		finish_files(call);
+		break;
+	case APPEND_MALFORMED:
+		api_fail_bad_response(call);
+		break;
+	}
+}
+
+/* --- Rows --- */
+
+static void request_chunk(struct exchange *x);
+
+static bool is_valid_chunk(const struct backup_request *request,
+			   const struct backup_response *chunk)
+{
+	if (chunk->is_last && request->with_files && chunk->file_key.len != BACKUP_KEY_LEN)
+		return false;
+	return chunk->data.len + chunk->files.len > 0;
+}
+
+static void on_chunk(struct api_call *call, struct bytes body)
+{
+	struct backup_download *download = call->state;
+	struct backup_request *next = &download->next;
+	struct backup_response chunk;
+
+	if (backup_response_decode(body, &chunk) != OK || !is_valid_chunk(next, &chunk) ||
+	    buffer_append(&download->file_list, chunk.files) != OK) {
+		api_fail_bad_response(call);
+		return;
+	}
+	if (!call->streaming)
+		exchange_add_header(call->x, "Content-Disposition",
+				    "attachment; filename=\"witan.backup\"");
+	if (!api_stream_begin(call))
+		return;
+	call->retry_window_ms = 0; /* the director sends each chunk once */
+	next->session = chunk.session;
+	next->offset += chunk.data.len;
+	if (!chunk.is_last) {
+		exchange_stream_write(call->x, chunk.data, request_chunk);
+	} else if (next->with_files) {
+		download->appender = backup_appender_open(buffer_bytes(&download->file_list),
+							  chunk.file_key.data);
+		exchange_stream_write(call->x, chunk.data, continue_files);
+	} else {
+		exchange_stream_write(call->x, chunk.data, NULL);
+		exchange_stream_end(call->x, true);
+	}
+}
+
+static void request_chunk(struct exchange *x)
+{
+	struct api_call *call = x->state;
+	const struct backup_download *download = call->state;
+
+	api_rpc(call, RPC_BACKUP, backup_request_encode(&download->next, api_arguments(call)),
+		on_chunk);
+}
+
+static void start_backup(struct api_call *call)
+{
+	struct backup_download *download = api_state_new(call, sizeof(*download), download_fini);
+
+	download->next.with_files = !value_bool(call->input, "without_files");
+	download->next.lists_all = download->next.with_files;
+	buffer_init(&download->file_list, FILE_LIST_MAX);
+	request_chunk(call->x);
+}
+
+static API_SCHEMA(backup_query_schema, NULL, NULL,
+		  FIELD("without_files", BOOL,
+			"Leave out the stored files. Jobs and services that need them cannot run "
+			"after a restore"));
+
+const struct api_operation api_store_backup = {
+	.id = "getBackup",
+	.summary = "Download an encrypted backup of the cluster state and the schedulers' files",
+	.description = "The transfer fails if the director changes meanwhile, or if a needed file "
+		       "is lost or damaged. `witan store backup` names such a file.",
+	.handler = start_backup,
+	.rpc = RPC_BACKUP,
+	.query = &backup_query_schema,
+	.response_type = "application/octet-stream",
+};
