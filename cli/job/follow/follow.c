@@ -18,7 +18,6 @@
 #include "core/base/must.h"
 #include "sched/api/job_output.h"
 
-#define LONG_POLL_MS        20000u
 #define RESPONSE_TIMEOUT_MS 60000
 /* A remote client has 64 calls in progress at most, so many tasks must take turns. */
 #define LONG_POLLS_MAX 32u
@@ -75,7 +74,7 @@ static void request_status(struct follower *f)
 {
 	struct job_wait_request request = {
 		.cursor = f->has_status ? f->status.cursor : JOB_CURSOR_NOW,
-		.wait_ms = f->options->until_end && f->has_status ? LONG_POLL_MS : 0};
+		.wait_ms = f->options->until_end && f->has_status ? FOLLOW_POLL_MS : 0};
 
 	id_format(f->options->job, request.prefix);
 	const struct bytes arguments = ARGUMENTS(job_wait_request_encode, &request);
@@ -201,7 +200,7 @@ static uint32_t poll_ms(const struct follower *f)
 	if (f->printer.buffering) /* --tail first collects only what has been written so far */
 		return 0;
 	return f->status.is_gang && f->status.step_count > LONG_POLLS_MAX ? SHORT_POLL_MS
-									  : LONG_POLL_MS;
+									  : FOLLOW_POLL_MS;
 }
 
 /* Carry out the reader's actions until it has to wait. */
@@ -498,28 +497,34 @@ static int follow_loop(struct follower *all, uint32_t count)
 	return report_refusal(all);
 }
 
-static void follower_init(struct follower *f, struct client *c,
-			  const struct follow_options *options)
+struct output_selection follow_selection(const struct follow_options *options)
 {
 	const uint64_t estimate =
 		min_u64(options->tail_lines, TAIL_BYTES_MAX / BYTES_PER_LINE_ESTIMATE) *
 		BYTES_PER_LINE_ESTIMATE;
 
-	*f = (struct follower){.options = options,
-			       .client = c,
-			       .tail_bytes = estimate > TAIL_BYTES_MIN ? estimate : TAIL_BYTES_MIN,
-			       .progress.brief = !options->report_progress};
-	f->selection = (struct output_selection){
+	return (struct output_selection){
 		.step = options->step,
 		.attempt = options->attempt,
 		.follow = options->until_end,
 		.skip_stream = {options->skip_stream[STREAM_OUT], options->skip_stream[STREAM_ERR]},
 		.needs_times = options->timestamps,
 		.tail = options->tail,
-		.tail_bytes = f->tail_bytes,
+		.tail_bytes = max_u64(estimate, TAIL_BYTES_MIN),
 		.since_us = options->since_us};
+}
+
+static void follower_init(struct follower *f, struct client *c,
+			  const struct follow_options *options)
+{
+	*f = (struct follower){.options = options,
+			       .client = c,
+			       .selection = follow_selection(options),
+			       .progress.brief = !options->report_progress};
+	f->tail_bytes = f->selection.tail_bytes;
 	printer_init(&f->printer, options->timestamps, options->tail);
 	f->printer.label = options->label;
+	f->printer.notices = options->notices;
 	memcpy(f->printer.files, options->files, sizeof(options->files));
 	buffer_init(&f->status_body, FRAME_MAX);
 }

@@ -9,7 +9,10 @@
 
 #include "cli/client/local.h"
 #include "sched/api/jobs.h"
-#include "sched/proto/exec/output_index.h"
+#include "sched/api/output_attempts.h"
+
+/* How long a node may hold a request for a status or for output. */
+#define FOLLOW_POLL_MS 20000u
 
 struct follow_options {
 	struct id job;
@@ -25,6 +28,7 @@ struct follow_options {
 	bool label_ranks; /* start the lines of a multi-node job with their task's rank */
 	bool timestamps;
 	FILE *files[STREAM_COUNT]; /* optional: instead of stdout and stderr */
+	FILE *notices;             /* optional: gets the notices of gaps instead of stderr */
 	const char *label;         /* starts every line; may be NULL */
 	bool tail;                 /* start with the last tail_lines lines */
 	uint64_t tail_lines;
@@ -60,6 +64,9 @@ static inline bool follow_has_gap(const struct follow_result *result)
 /* The job's exit code, or EXIT_RUN_FAILED if that would be 0 although the job did not succeed or
  * its output is incomplete. */
 int follow_exit_code(const struct follow_result *result);
+
+/* What follow_job() asks its reader for. */
+struct output_selection follow_selection(const struct follow_options *options);
 
 /* Returns the status of following, not of the job: EXIT_OK with `out` filled in, EXIT_UNAVAILABLE
  * if the local node is gone, EXIT_ERROR if the job is no longer known (both with c->error set),

@@ -8,6 +8,7 @@
 #include "cli/base/fail.h"
 #include "cli/base/status_line.h"
 #include "core/base/bytes_ops.h"
+#include "core/base/limits.h"
 #include "core/base/must.h"
 #include "core/base/text.h"
 
@@ -111,12 +112,15 @@ static void write_data(struct printer *p, uint32_t stream, uint64_t wall_us, str
 static void write_gap(struct printer *p, struct bytes notice)
 {
 	const bool mid_line = p->mid_line[STREAM_OUT] || p->mid_line[STREAM_ERR];
+	FILE *out = p->notices ? p->notices : stderr;
+	char text[RPC_ERROR_MAX + 1];
 
 	p->has_gap = true;
-	status_line_before_write(stderr, BYTES("\n"));
-	if (mid_line)
-		fputc('\n', stderr);
-	fail(EXIT_OK, "… %.*s …", BYTES_ARG(notice));
+	snprintf(text, sizeof(text), "%.*s", BYTES_ARG(notice));
+	text_sanitize(text, true); /* it may quote a worker */
+	status_line_before_write(out, BYTES("\n"));
+	fprintf(out, "%switan: … %s …\n", mid_line ? "\n" : "", text);
+	fflush(out);
 }
 
 /* --- buffering for --tail --- */

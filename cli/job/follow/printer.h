@@ -16,6 +16,7 @@
 struct printer {
 	bool timestamps;
 	FILE *files[STREAM_COUNT]; /* optional: instead of stdout and stderr */
+	FILE *notices;             /* optional: gets the notices of gaps instead of stderr */
 	const char *label;         /* starts every line; may be NULL */
 	bool mid_line[STREAM_COUNT];
 	bool whole_lines; /* keep an unfinished line back, because other printers are active */
