@@ -401,6 +401,8 @@
 #define JOB_REFUSALS_MAX 5u
 /* Finished jobs are deleted after this (7 days), even below HISTORY_MAX. */
 #define HISTORY_RETENTION_S 604800u
+/* How long a file stays as cache, or under a term, unless output_keep_s is set. */
+#define TERM_S 604800u
 /* Users' idempotency keys that are remembered, matching JOBS_MAX. The oldest expire early. */
 #define IDEMPOTENCY_KEYS_MAX 1000000u
 /* Lifetime of a key that the CLI generated. Longer than any command keeps retrying. */

@@ -291,8 +291,8 @@ enum { PLAIN = 0, SHARED = 1, RELOAD = 2, SECRET = 4, PAIRS = 8 };
 	  "Time after which the director deletes an ended job, even one with --keep")              \
 	X(jobs, SIZE, max_output, "64MiB", 4096, (1ull << 40), PLAIN,                              \
 	  "Output limit per stream of an attempt; above it, the head and the tail are kept")       \
-	X(jobs, NUMBER, output_keep_s, "604800", 60, 31536000, PLAIN,                              \
-	  "Time for which a worker keeps the output and results of finished jobs")                 \
+	X(jobs, NUMBER, output_keep_s, "0", 0, 31536000, PLAIN,                                    \
+	  "Time for which results and output stay; 0: results until they are fetched")             \
 	X(jobs, SIZE, spool_max, "0", 0, (1ull << 50), PLAIN,                                      \
 	  "Quota for the output and results of finished jobs; 0: a tenth of the disk") \
 	X(jobs, FLAG, keep_unpacked, "no", 0, 1, PLAIN, \

@@ -119,7 +119,8 @@ CODEC(results_page,
       FIELDS_IF_SET(FIELD_U32(not_run)),
       FIELDS_IF_SET(FIELD_U64(receipt)),
       FIELDS_IF_SET(FIELD_U32(released)),
-      FIELDS_IF_SET(FIELD_U32(optional_count)));
+      FIELDS_IF_SET(FIELD_U32(optional_count)),
+      FIELDS_IF_SET(FIELD_BOOL(records_reads)));
 
 CODEC(array_reader_request,
       FIELD_STR(prefix),
@@ -128,4 +129,5 @@ CODEC(array_reader_request,
 
 CODEC(results_release_request,
       FIELD_STR(prefix),
-      FIELD_U64(receipt));
+      FIELD_U64(receipt),
+      FIELDS_IF_SET(FIELD_ENUM(read, RESULTS_READ_COUNT)));

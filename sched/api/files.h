@@ -142,7 +142,8 @@ struct results_page {
 	uint64_t age_us;         /* since the job was submitted */
 	uint32_t not_run;        /* elements from this page to the next */
 	uint64_t receipt;        /* for RPC_RESULTS_CONFIRM; 0 if this caller cannot confirm */
-	uint32_t released; /* elements from this page to the next that the owner has given up */
+	bool records_reads; /* UPGRADE_FROM(0.6.0): false only at its level; see enum results_read */
+	uint32_t released;  /* elements from this page to the next that the owner has given up */
 	uint32_t count;
 	struct result_source sources[RESULT_SOURCES_MAX]; /* by index, and then by step */
 };
@@ -164,11 +165,21 @@ MUST_USE enum err array_reader_request_decode(struct bytes body, struct array_re
 
 /* --- RPC_RESULTS_CONFIRM and RPC_RESULTS_DELETE: results_release_request -> nothing --- */
 
+/* How the owner has read the results. Wire format. */
+enum results_read {
+	RESULTS_STORED, /* it has synced a complete copy, which confirms them */
+	/* These begin a term. Without `records_reads` in the page, they confirm too. */
+	RESULTS_SENT, /* it has asked for a copy, but will not say whether it has stored it */
+	RESULTS_UNCONFIRMED, /* it may or may not keep a copy */
+	RESULTS_READ_COUNT,
+};
+
 struct results_release_request {
 	char prefix[JOB_REF_LEN + 1];
 	/* From the first page that was read. It does not cover the results of a later retry. 0 for
 	 * whatever the job has now. */
 	uint64_t receipt;
+	enum results_read read; /* only for RPC_RESULTS_CONFIRM */
 };
 
 MUST_USE enum err results_release_request_encode(const struct results_release_request *request,

@@ -115,8 +115,8 @@
 	X(JOB_COLUMN_RESULTS, TEXT, "RESULTS", IN_DETAIL(IN_TABLE),                                \
 	  API("results", "Where its result files are, for display; null if it has none"))          \
 	X(JOB_COLUMN_RESULTS_UNTIL, TIME, "RESULTS UNTIL", IN_DETAIL(IN_TABLE),                    \
-	  API("results_expire_at", "They stay at least until then. Null once they are confirmed "  \
-				   "or deleted, and while an element's array runs"))               \
+	  API("results_expire_at", "The end of their term. Null if they stay until they are "      \
+				   "fetched, and once they are confirmed or deleted"))             \
 	X(JOB_COLUMN_REPLICATION, TEXT, "REPLICATION", IN_DETAIL(IN_TABLE),                        \
 	  API("replication", "Of its result files: pending, replicated, copied or failed; null "   \
 			     "if none is needed"))                                                 \

@@ -201,6 +201,7 @@ void apply_batch(struct director *d, const struct notification *notification)
 		case STATE_NUMBERS:
 		case STATE_GRACE:
 		case STATE_SERVED:
+		case STATE_RUNNING_TIME:
 		case STATE_EVENT:
 		case STATE_EVENT_HEAD:
 		case STATE_CALENDAR_FAILED:

@@ -57,7 +57,7 @@ static struct director_config with_defaults(struct director_config config)
 	config.elements_max = config.elements_max ? config.elements_max : config.history_max;
 	config.events_max = config.events_max ? config.events_max : JOB_EVENTS_MAX;
 	config.history_keep_s = config.history_keep_s ? config.history_keep_s : HISTORY_RETENTION_S;
-	config.output_keep_s = config.output_keep_s ? config.output_keep_s : HISTORY_RETENTION_S;
+	config.output_keep_s = config.output_keep_s ? config.output_keep_s : TERM_S;
 	if (config.long_running_after_s == 0)
 		config.long_running_after_s = LONG_RUNNING_AFTER_S_DEFAULT;
 	return config;
@@ -69,6 +69,7 @@ struct director *director_open(const struct director_config *config, const struc
 
 	must(!id_is_none(config->self));
 	d->config = with_defaults(*config);
+	d->has_output_keep_s = config->output_keep_s > 0;
 	d->map = map;
 	worker_table_init(&d->workers);
 	d->workers.map = map;

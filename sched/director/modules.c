@@ -42,6 +42,7 @@
 #include "sched/director/control/role/backup.h"
 #include "sched/director/control/role/failover.h"
 #include "sched/director/control/role/read_fence.h"
+#include "sched/director/control/role/running_time.h"
 #include "sched/director/control/role/schema_upgrade.h"
 #include "sched/director/control/role/stamp_rewind.h"
 #include "sched/director/control/role/standbys.h"
@@ -148,6 +149,7 @@ static const struct row {
 	uint16_t rank;
 } rows[] = {
 	{&backup_module, TURN_ALWAYS, 130},
+	{&running_time_module, TURN_SERVING, 10},
 	{&liveness_module, TURN_SERVING, NO_RANK},
 	{&lease_extension_module, TURN_SERVING, NO_RANK},
 	{&worker_admin_module, TURN_SERVING, 230},

@@ -43,6 +43,8 @@ struct job_losses {
 	bool limit_reached; /* on_lost = restart no longer applies */
 };
 
+#define RESULTS_NO_TERM UINT64_MAX
+
 /* See sched/director/control/results/result_retention.h. */
 struct job_results {
 	uint32_t keep_s; /* the longest output_keep_s of its workers; 0 if they did not say */
@@ -53,6 +55,10 @@ struct job_results {
 	/* The array's elements that have left the history, and are confirmed or deleted. */
 	uint32_t released_count;
 	struct unpacked_files unpacked;
+	/* The end of their term in running time (result_terms.h), or RESULTS_NO_TERM. It is 0 if the
+	 * job has not ended or ended below SCHEMA_TERMS, and for an element that was not read. */
+	uint64_t until_us;
+	bool was_read; /* the term is that of a read */
 };
 
 /* Of the attempts whose files outlast them; see output_verdict.h. */

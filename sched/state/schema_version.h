@@ -32,6 +32,7 @@
 
 #define SCHEMA_SHORTAGES      10u /* a job that is stopped for a shortage is queued again */
 #define SCHEMA_OUTPUT_VERDICT 10u /* a job fails without its declared outputs; optional outputs */
+#define SCHEMA_TERMS          10u /* results stay until they are fetched; terms in running time */
 #define SCHEMA_STANDARD_INPUT 10u /* a job's standard input is streamed to it, or withheld */
 
 /* The first release that supports `version`, which is at least SCHEMA_OLDEST. */

@@ -95,6 +95,7 @@ struct worker {
 	const struct gpu_list *gpus;
 	bool numbers_gpus;
 	uint64_t output_keep_us;
+	bool has_output_keep_s; /* otherwise output_keep_us applies only to cache */
 	uint64_t spool_max;
 	uint64_t next_retention_us;
 	char data_dir[WORKER_DATA_DIR_MAX];
@@ -349,7 +350,6 @@ void output_retention_handle_free_space(struct worker *w, uint64_t free_bytes,
 					struct outbox *outbox);
 /* What has ended before this wall-clock time is older than output_keep_s. */
 uint64_t output_retention_cutoff_us(const struct worker *w);
-void output_retention_log_expiry(struct attempt attempt, struct outbox *outbox);
 /* Apply the age and size limits when due. */
 void output_retention_turn(struct worker *w, struct outbox *outbox);
 

@@ -24,7 +24,10 @@ void result_checks_fini(struct worker *w)
 
 uint32_t result_checks_keep_s(const struct worker *w)
 {
-	return w->output_keep_us > 0 ? (uint32_t)(w->output_keep_us / SECOND_US) : UINT32_MAX;
+	/* UPGRADE_FROM(0.6.0): its director has no terms, and needs the default expiry. */
+	if (w->has_output_keep_s || !w->session.knows_data_loss)
+		return (uint32_t)(w->output_keep_us / SECOND_US);
+	return KEEP_UNTIL_FETCHED;
 }
 
 static void want_round(struct worker_result_checks *checks, enum check_scope scope)
@@ -151,7 +154,8 @@ static void add_released(struct worker *w)
 static void begin_round(struct worker *w, enum check_scope scope, bool finds_expired)
 {
 	struct worker_result_checks *checks = &w->result_checks;
-	const uint64_t cutoff_wall_us = finds_expired ? output_retention_cutoff_us(w) : 0;
+	const uint64_t cutoff_wall_us =
+		finds_expired && w->has_output_keep_s ? output_retention_cutoff_us(w) : 0;
 	struct promised_cursor held = {.skips_dormant = scope < CHECK_PROMISED && !finds_expired};
 
 	checks->scope = scope;
@@ -268,15 +272,6 @@ uint64_t result_checks_deadline_us(const struct worker *w)
 
 /* --- Answers --- */
 
-static void log_if_expired(struct worker *w, struct attempt attempt, struct outbox *outbox)
-{
-	struct promised_cursor held;
-
-	if (promised_find(&w->spool, attempt, &held) && held.results->state == RESULT_PROMISED &&
-	    held.ended_wall_us < output_retention_cutoff_us(w))
-		output_retention_log_expiry(attempt, outbox);
-}
-
 static void learn_details(struct worker *w, const struct result_check *check)
 {
 	struct promised_cursor held;
@@ -312,8 +307,6 @@ static void apply_state(struct worker *w, const struct result_check *check, stru
 
 	if (check->state == RESULT_SENT)
 		promised_mark_delivered(&w->spool, check->attempt, outbox);
-	if (releases)
-		log_if_expired(w, check->attempt, outbox);
 	if (releases || deletes || keeps) {
 		promised_set_state(&w->spool, check->attempt, check->state, outbox);
 		w->next_retention_us = 0;

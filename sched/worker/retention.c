@@ -25,12 +25,6 @@ uint64_t output_retention_estimate_bytes(const struct worker *w, const struct sp
 	       (entry->err_size < max ? entry->err_size : max) + SPOOL_DIRECTORY_OVERHEAD;
 }
 
-void output_retention_log_expiry(struct attempt attempt, struct outbox *outbox)
-{
-	outbox_log(outbox, LOG_LEVEL_WARN, "result files expired without being fetched: job=%s",
-		   id_text(attempt.job).s);
-}
-
 static uint32_t evict_outputs(struct worker *w, uint64_t cutoff_wall_us, uint64_t bytes_max,
 			      uint64_t fresh_wall_us, struct outbox *outbox)
 {
@@ -112,8 +106,7 @@ uint64_t output_retention_cutoff_us(const struct worker *w)
 {
 	const uint64_t wall_us = clock_step_expiry_us(&w->clock_step);
 
-	return w->output_keep_us > 0 && wall_us > w->output_keep_us ? wall_us - w->output_keep_us
-								    : 0;
+	return wall_us - min_u64(wall_us, w->output_keep_us);
 }
 
 /* Results beyond their quota must not displace the output that clients are about to read. */
@@ -133,9 +126,6 @@ static uint64_t time_to_next_check_us(const struct worker *w)
 	const bool is_over_limit =
 		w->spool_max > 0 && spool_retained_bytes(&w->spool) > w->spool_max;
 	const uint64_t interval_us = is_over_limit ? OUTPUT_FRESH_US : RETENTION_INTERVAL_US;
-
-	if (w->output_keep_us == 0)
-		return interval_us;
 	/* This covers the attempts that the spool does not list as finished yet. */
 	const uint64_t longest_us = min_u64(interval_us, w->output_keep_us);
 

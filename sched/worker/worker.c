@@ -43,7 +43,8 @@ struct worker *worker_open(const struct worker_config *config, const struct disk
 	w->gpus = config->gpus;
 	w->numbers_gpus = config->numbers_gpus;
 	w->image_cache_max = config->image_cache_max;
-	w->output_keep_us = config->output_keep_s * SECOND_US;
+	w->has_output_keep_s = config->output_keep_s > 0;
+	w->output_keep_us = (w->has_output_keep_s ? config->output_keep_s : TERM_S) * SECOND_US;
 	w->spool_max = config->spool_max;
 	w->now_us = now_us;
 	w->next_keeper_list_us = now_us;

@@ -59,7 +59,7 @@ struct worker_config {
 	uint64_t image_cache_max;
 	const struct gpu_list *gpus; /* borrowed; NULL unless they were detected */
 	bool numbers_gpus;           /* see struct job_host */
-	uint64_t output_keep_s;      /* maximum age of retained output; 0: unlimited */
+	uint64_t output_keep_s;      /* 0: results have no term, and cache stays for TERM_S */
 	uint64_t spool_max;          /* maximum bytes of retained output; 0: unlimited */
 	char name[NAME_MAX_LEN + 1];
 	/* see sched/proto/messages/config_compat.h */

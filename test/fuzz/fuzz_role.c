@@ -7,6 +7,7 @@
 #include "sched/director/model/audit.h"
 #include "sched/director/model/role_codec.h"
 #include "sched/job/records/grace_record.h"
+#include "sched/job/records/running_time_record.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -66,6 +67,18 @@ static void served(struct bytes packed)
 	must(record.wall_us == again.wall_us && record.unserved_count == again.unserved_count);
 }
 
+static void running_time(struct bytes packed)
+{
+	AUTO_BUFFER encoded = BUFFER_INIT(FRAME_MAX);
+	struct running_time_record record, again;
+
+	if (running_time_record_decode(packed, &record) != OK)
+		return;
+	must(running_time_record_encode(&record, &encoded) == OK);
+	must(running_time_record_decode(buffer_bytes(&encoded), &again) == OK);
+	must(record.time_us == again.time_us);
+}
+
 static void audit(struct bytes packed)
 {
 	struct audit_record row, again;
@@ -86,6 +99,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	held(bytes_of(data, size));
 	grace(bytes_of(data, size));
 	served(bytes_of(data, size));
+	running_time(bytes_of(data, size));
 	audit(bytes_of(data, size));
 	return 0;
 }

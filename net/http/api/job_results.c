@@ -392,38 +392,47 @@ static void request_page(struct api_call *call)
 		on_page);
 }
 
-static void on_confirmed(struct api_call *call, struct bytes body)
+static void on_reported(struct api_call *call, struct bytes body)
 {
 	(void)body;
 	exchange_stream_end(call->x, true);
 }
 
 /* The client has its files, and the cluster keeps them too. */
-static bool on_confirm_failure(struct api_call *call, const struct rpc_response *response)
+static bool on_report_failure(struct api_call *call, const struct rpc_response *response)
 {
 	(void)response;
 	exchange_stream_end(call->x, true);
 	return true;
 }
 
-static void confirm_download(struct exchange *x)
+static enum results_read kind_of_read(const struct api_call *call)
+{
+	if (value_has(call->input, "confirm") && !value_bool(call->input, "confirm"))
+		return RESULTS_UNCONFIRMED;
+	return RESULTS_SENT;
+}
+
+static void report_read(struct exchange *x)
 {
 	struct api_call *call = x->state;
 	const struct results_call *r = call->state;
-	struct results_release_request request = {.receipt = r->receipt};
+	struct results_release_request request = {.receipt = r->receipt,
+						  .read = kind_of_read(call)};
 
 	id_format(r->page.job, request.prefix);
 	call->node = id_none;
-	call->failed = on_confirm_failure;
+	call->failed = on_report_failure;
 	api_rpc(call, RPC_RESULTS_CONFIRM,
-		results_release_request_encode(&request, api_arguments(call)), on_confirmed);
+		results_release_request_encode(&request, api_arguments(call)), on_reported);
 }
 
-static bool confirms_download(const struct api_call *call)
+static bool reports_read(const struct api_call *call)
 {
 	const struct results_call *r = call->state;
 
-	if (value_has(call->input, "confirm") && !value_bool(call->input, "confirm"))
+	/* UPGRADE_FROM(0.6.0): at its level, the director would take this read for a confirmation. */
+	if (kind_of_read(call) == RESULTS_UNCONFIRMED && !r->page.records_reads)
 		return false;
 	return r->receipt != 0 && !r->is_dry_run && !r->must_not_confirm;
 }
@@ -443,8 +452,8 @@ static void end_stream(struct api_call *call)
 		return;
 	if (r->warnings)
 		write_report(call->x, r);
-	if (confirms_download(call)) {
-		exchange_stream_write(call->x, results_trailer(), confirm_download);
+	if (reports_read(call)) {
+		exchange_stream_write(call->x, results_trailer(), report_read);
 		return;
 	}
 	exchange_stream_write(call->x, results_trailer(), NULL);
@@ -499,9 +508,9 @@ static API_SCHEMA(
 	FIELD("dry_run", BOOL,
 	      "Read and check the results, but leave them out. Tells why a transfer broke off"),
 	FIELD("confirm", BOOL,
-	      "By default, a complete download by the job's owner confirms the results. With "
-	      "false, "
-	      "confirm them once they are stored, with the " RECEIPT_HEADER " header"));
+	      "By default, the results count as confirmed an hour after a complete download by "
+	      "the job's owner. With false, that takes seven days. To confirm them at once, post "
+	      "the " RECEIPT_HEADER " header"));
 
 const struct api_operation api_job_files = {
 	.id = "getJobFiles",

@@ -24,7 +24,8 @@
 
 struct director {
 	struct director_config config;
-	const struct kv *map; /* the replicated state as applied; owned by the store */
+	bool has_output_keep_s; /* otherwise config.output_keep_s is the default */
+	const struct kv *map;   /* the replicated state as applied; owned by the store */
 
 	/* Of the current step or turn. Written by director.c. */
 	uint64_t now_us, wall_us;
@@ -86,6 +87,7 @@ struct director {
 	struct result_quota_state *result_quota;
 	struct result_retention_state *result_retention;
 	struct retention_state *retention;
+	struct running_time_state *running_time;
 	struct scheduler_records_state *scheduler_records;
 	struct schema_upgrade_state *schema_upgrade;
 	struct share_records_state *share_records;

@@ -69,6 +69,7 @@ struct array_state {
 	size_t spec_size;               /* every element has a copy of the spec */
 	bool keeps_elements;            /* its successes are in the `kept` history */
 	struct job_results results;     /* from the record; `keep_s` is its elements' longest */
+	bool may_have_results;          /* see job_may_have_results(); of any element */
 	uint32_t next_index;            /* lowest index that may not have a record */
 	uint32_t highest_index;         /* no higher index has a record */
 	/* While it `follows`, only elements below this index may start without a record. */

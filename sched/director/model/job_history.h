@@ -14,7 +14,7 @@ enum history_class {
 	HISTORY_FAILED,   /* failed or aborted */
 	HISTORY_KEPT,     /* succeeded with `keep`, or an array that has a reader */
 	HISTORY_AWAITED,  /* due for deletion, but another job depends on it */
-	HISTORY_PROMISED, /* due for deletion, but its results wait for their owner */
+	HISTORY_NEEDED,   /* due for deletion, but it has needed files */
 	HISTORY_PURGING,  /* an array whose elements are being deleted, which changes its record */
 	HISTORY_CLASS_COUNT,
 };

@@ -104,8 +104,11 @@ static void link_to_array(struct job_index *index, struct job_entry *entry, cons
 	entry->array_slot = array_index_find_or_add(&index->arrays,
 						    job_is_array(job) ? job->id : job->array_id);
 	struct array_state *array = index->arrays.slots[entry->array_slot];
-	if (entry->results_keep_s > array->results.keep_s)
-		array->results.keep_s = entry->results_keep_s;
+	if (entry->ended && job_is_element(job)) {
+		array->results.keep_s = (uint32_t)max_u64(
+			array->results.keep_s, max_u64(entry->results_keep_s, job->results.keep_s));
+		array->may_have_results = array->may_have_results || job_may_have_results(job);
+	}
 	if (job->assigned_us > 0 &&
 	    (array->started_us == 0 || job->assigned_us < array->started_us))
 		array->started_us = job->assigned_us;
@@ -152,19 +155,54 @@ static enum results_fate results_fate_of(const struct job *job)
 	return saved_nothing && !job_is_element(job) ? RESULTS_ABSENT : RESULTS_UNCLAIMED;
 }
 
-static void copy_results(struct job_entry *entry, const struct job *job)
+bool job_may_have_results(const struct job *job)
+{
+	const bool has_reported_all = job->results.keep_s > 0 && job->losses.count == 0;
+
+	if (job->attempt == 0)
+		return false;
+	return !has_reported_all || job->results.bytes > 0 || result_sources_have_stand_in(job) ||
+	       unpacked_files_count(&job->results.unpacked) > 0;
+}
+
+/* For results that ended below SCHEMA_TERMS, this is only an estimate. */
+static void note_term(struct job_index *index, const struct job_entry *entry, const struct job *job)
+{
+	uint64_t until_us = entry->results_until_s * SECOND_US;
+
+	if (entry->results_until_s == UINT32_MAX ||
+	    (until_us == 0 && job->results.keep_s == KEEP_UNTIL_FETCHED))
+		return;
+	if (until_us == 0)
+		until_us = job->ended_us + max_u64(entry->results_keep_s, TERM_S) * SECOND_US;
+	index->last_term_us = max_u64(index->last_term_us, until_us);
+}
+
+static uint32_t round_up_to_seconds(uint64_t time_us)
+{
+	return (uint32_t)min_u64(time_us / SECOND_US + (time_us % SECOND_US != 0), UINT32_MAX);
+}
+
+static void copy_results(struct job_index *index, struct job_entry *entry, const struct job *job)
 {
 	const uint64_t moved_us =
 		max_u64(job->results_kept_until_us, job->ended_us) - job->ended_us;
-	const uint64_t moved_s = min_u64((moved_us + SECOND_US - 1) / SECOND_US, UINT32_MAX);
+	const uint32_t moved_s = round_up_to_seconds(moved_us);
+	const uint32_t keep_s =
+		job->results.keep_s == KEEP_UNTIL_FETCHED ? TERM_S : job->results.keep_s;
 
 	entry->results_fate = results_fate_of(job);
 	entry->has_unpacked = unpacked_files_count(&job->results.unpacked) > 0;
 	entry->has_copy = entry->has_copy && entry->ended;
 	entry->moves_interim_results = false; /* they may be another attempt's now */
-	entry->results_keep_s = entry->ended ? (uint32_t)max_u64(job->results.keep_s, moved_s) : 0;
+	entry->results_keep_s = entry->ended ? (uint32_t)max_u64(keep_s, moved_s) : 0;
+	entry->results_until_s = round_up_to_seconds(job->results.until_us);
+	entry->recurs = job->spec.service[0] != '\0' || job->spec.calendar[0] != '\0';
+	entry->results_were_read = job->results.was_read;
 	if (entry->results_fate == RESULTS_ABSENT && !entry->has_unpacked)
 		return;
+	if (entry->ended)
+		note_term(index, entry, job);
 	entry->record_size =
 		(uint32_t)(RECORD_BASE_SIZE + job->spec.command.len + job->spec.steps.len +
 			   job->spec.env.len + job->step_results.len + job->history.len +
@@ -271,7 +309,7 @@ static void copy_from_record(struct job_index *index, struct job_entry *entry,
 	entry->stale = worker && job->assigned_us < worker->registered_us;
 	if (!entry->parent && (entry->ended || job_is_array(job)))
 		entry->owner_hash = owner_key_hash(OWNER_OF(index->workers->map, job).key);
-	copy_results(entry, job);
+	copy_results(index, entry, job);
 	record_run(index, entry, job);
 	link_to_array(index, entry, job);
 }

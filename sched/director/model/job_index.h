@@ -39,6 +39,9 @@ struct pending_submit; /* sched/director/model/pending_submit.h */
 /* What the job's own record says about its result files, once it has ended. */
 enum results_fate { RESULTS_ABSENT, RESULTS_UNCLAIMED, RESULTS_CONFIRMED, RESULTS_DELETED };
 
+/* False if the workers have reported that the ended job left no result files. */
+bool job_may_have_results(const struct job *job);
+
 struct job_entry {
 	struct queue_node queue_node; /* must be first: nodes are cast to entries */
 	struct job_flow *flow;        /* NULL once the job has ended */
@@ -59,9 +62,10 @@ struct job_entry {
 	uint64_t preempted_us; /* when this director preempted the job; otherwise 0 */
 	uint64_t ended_us;
 	uint32_t kill_after_ms;
-	uint32_t results_keep_s; /* 0 if its workers did not say */
-	uint32_t record_size;    /* estimated, and only if it has results */
-	uint32_t owner_hash;     /* of an array or an ended job; see owner_key_hash() */
+	uint32_t results_keep_s;  /* 0 if its workers did not say; TERM_S for KEEP_UNTIL_FETCHED */
+	uint32_t results_until_s; /* results.until_us, rounded up; UINT32_MAX for no term */
+	uint32_t record_size;     /* estimated, and only if it has results */
+	uint32_t owner_hash;      /* of an array or an ended job; see owner_key_hash() */
 	uint64_t pending_token;
 	struct pending_submit *pending_submit;
 	struct worker_entry *worker;
@@ -87,14 +91,16 @@ struct job_entry {
 	bool resolves_image; /* see ATTEMPT_RESOLVES_IMAGE */
 	bool owner_session_audited : 1; /* by this director */
 	bool replicate : 1, has_inputs : 1, has_moved_results : 1, has_checkpoint : 1;
-	unsigned results_fate : 2; /* enum results_fate */
-	bool has_unpacked : 1;     /* some result files could not be packed, and stay */
-	bool has_copy : 1;         /* its results have a needed copy record; for result_copies.c */
-	bool copy_queued : 1;      /* for result_copies.c */
-	unsigned copy_retry : 2;   /* enum copy_retry */
-	bool retry_wait_ended : 1; /* for this attempt number */
-	bool has_vacated : 1;      /* see job_index_vacate() */
-	bool has_steps : 1;        /* more than one */
+	unsigned results_fate : 2;  /* enum results_fate */
+	bool results_were_read : 1; /* results.was_read */
+	bool recurs : 1;            /* it is a run of a service or calendar entry */
+	bool has_unpacked : 1;      /* some result files could not be packed, and stay */
+	bool has_copy : 1;          /* its results have a needed copy record; for result_copies.c */
+	bool copy_queued : 1;       /* for result_copies.c */
+	unsigned copy_retry : 2;    /* enum copy_retry */
+	bool retry_wait_ended : 1;  /* for this attempt number */
+	bool has_vacated : 1;       /* see job_index_vacate() */
+	bool has_steps : 1;         /* more than one */
 	bool has_affinity : 1;
 	unsigned name_hash : 7;
 	unsigned element_wait : 2;      /* enum element_wait */
@@ -130,6 +136,7 @@ struct job_index {
 	struct fair_queue fair_queue;
 	uint32_t queued_count; /* jobs in JOB_QUEUED */
 	uint32_t lacks_checkpoint_count;
+	uint64_t last_term_us; /* no term of results ends later, in running time */
 	struct timer_heap timers;
 	struct timer_heap retry_timers; /* on the monotonic clock */
 	struct dependency_index dependencies;

@@ -8,7 +8,9 @@
 #include "sched/director/control/results/inputs.h"
 #include "sched/director/control/results/result_originals.h"
 #include "sched/director/control/results/result_retention.h"
+#include "sched/director/control/results/result_terms.h"
 #include "sched/director/control/role/failover.h"
+#include "sched/director/control/role/schema_upgrade.h"
 #include "sched/director/rpc/handlers.h"
 
 /* Indexes examined for one page, which bounds the time that it takes. */
@@ -96,6 +98,7 @@ static void send_page(struct director *d, const struct job *job, const struct re
 				    .download = job->spec.exec_options.files.download,
 				    .optional_count = job->spec.optional_downloads};
 
+	page.records_reads = schema_upgrade_committed(d) >= SCHEMA_TERMS;
 	if (d->wall_us > job->submitted_us)
 		page.age_us = d->wall_us - job->submitted_us;
 	if (args->confirms && is_owner(d, job, reply))
@@ -206,6 +209,15 @@ static struct job_entry *find_ended(struct director *d, const char *prefix, bool
 	return entry;
 }
 
+static void confirm(struct director *d, struct job_entry *entry, struct job *job,
+		    const struct reply_target *reply)
+{
+	if (results_fate(d, entry) == RESULTS_UNCLAIMED)
+		reply_ok_on_commit(result_retention_stage(d, entry, job, RESULTS_CONFIRMED), reply);
+	else
+		reply_ok(reply, d->outbox);
+}
+
 void rpc_handle_results_confirm(struct director *d, const struct rpc_request *request,
 				const struct reply_target *reply)
 {
@@ -222,11 +234,12 @@ void rpc_handle_results_confirm(struct director *d, const struct rpc_request *re
 		reply_conflict(d, reply, "only the job's owner can confirm its results");
 	else if (args.receipt != 0 && args.receipt != job.ended_us)
 		reply_conflict(d, reply, "the job has run again since that download");
-	else if (results_fate(d, entry) != RESULTS_UNCLAIMED)
-		reply_ok(reply, d->outbox);
+	else if (args.read == RESULTS_STORED || schema_upgrade_committed(d) < SCHEMA_TERMS)
+		confirm(d, entry, &job, reply);
+	else if (result_terms_change_with_read(d, entry, args.read))
+		reply_ok_on_commit(result_terms_stage_read(d, entry, &job, args.read), reply);
 	else
-		reply_ok_on_commit(result_retention_stage(d, entry, &job, RESULTS_CONFIRMED),
-				   reply);
+		reply_ok(reply, d->outbox);
 }
 
 static bool has_dependents(const struct director *d, const struct job_entry *entry)

@@ -16,7 +16,9 @@
 #include "sched/director/control/results/file_need.h"
 #include "sched/director/control/results/replication.h"
 #include "sched/director/control/results/result_retention.h"
+#include "sched/director/control/results/result_terms.h"
 #include "sched/director/control/role/failover.h"
+#include "sched/director/control/role/running_time.h"
 #include "sched/director/model/attempt_state.h"
 #include "sched/director/placement/forecast.h"
 #include "sched/director/rpc/job_actions.h"
@@ -61,12 +63,12 @@ static struct listing_cell results_cell(struct buffer *scratch, const struct job
 
 static struct listing_cell results_until_cell(const struct job_row *row)
 {
-	const uint64_t expiry_us = results_expiry_us(row->d, row->entry);
+	const uint64_t until_us = result_terms_end_us(row->d, row->entry);
 
 	return cell_if(results_fate(row->d, row->entry) == RESULTS_UNCLAIMED &&
-			       expiry_us != UINT64_MAX &&
+			       until_us != UINT64_MAX &&
 			       result_retention_has_place(row->d, row->entry, row->job),
-		       cell_time(expiry_us));
+		       cell_time(running_time_to_wall_us(row->d, until_us)));
 }
 
 /* --- Commands and names --- */

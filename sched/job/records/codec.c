@@ -243,7 +243,8 @@ CODEC_TABLE(job, job,
 	    FIELDS_IF_SET(FIELD_U32(shortages.count), FIELD_U32(shortages.lone_count)),
 	    FIELDS_IF(has_writes,
 		      FIELD_BOOL(writes.is_measured),
-		      FIELD_CUSTOM(writes.unwritten, pattern_set)));
+		      FIELD_CUSTOM(writes.unwritten, pattern_set)),
+	    FIELDS_IF_SET(FIELD_U64(results.until_us), FIELD_BOOL(results.was_read)));
 
 static enum err decode_job(struct bytes record, bool trusts_lists, struct job *out)
 {

@@ -43,6 +43,7 @@ static const char *const prefixes[] = {
 	[STATE_DRAIN] = "drain/",
 	[STATE_WINDOW] = "window/",
 	[STATE_SERVED] = "served",
+	[STATE_RUNNING_TIME] = "running",
 };
 
 static struct state_key make_key(enum state_kind kind, struct bytes name)

@@ -30,6 +30,7 @@
  *     trust           core/proto/trust_bundle.h
  *     numbers         sched/job/records/job_number.h
  *     grace, served   sched/job/records/grace_record.h
+ *     running         sched/job/records/running_time_record.h
  *     level           sched/state/schema_version.h
  *
  * An ID is 16 raw bytes. */
@@ -85,6 +86,7 @@ enum state_kind {
 	STATE_SERVICE_STREAK,
 	STATE_WINDOW,
 	STATE_SERVED,
+	STATE_RUNNING_TIME,
 	STATE_KIND_COUNT,
 };
 

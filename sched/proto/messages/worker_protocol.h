@@ -164,6 +164,9 @@ enum report_kind {
  * ended it. With on_lost = restart that report is a REPORT_REFUSED. */
 #define CODE_LOST 137
 
+/* As the output_keep_s of a worker that does not set it: its results have no term. */
+#define KEEP_UNTIL_FETCHED UINT32_MAX
+
 struct attempt_report {
 	struct id node;
 	struct attempt attempt;

@@ -7,7 +7,8 @@
  * The director also sends states unasked, or has the worker check again. A lost frame only keeps an
  * archive for longer, because a worker checks all of them whenever it attaches.
  *
- * RESULT_SENT from the director changes no state. It says that a dependent has received the archive. */
+ * RESULT_SENT from the director changes no state. It says that the archive need not count towards the
+ * quota, because it has a term or a dependent has received it. */
 #pragma once
 
 #include "sched/proto/messages/worker_protocol.h"

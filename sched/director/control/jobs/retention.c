@@ -29,10 +29,10 @@
 /* Few, because they are checked again and again. */
 #define AWAITED_PER_TURN 16u
 /* Between two searches for expired results. It grows with the number of their jobs. */
-#define PROMISED_PAUSE_US         UINT64_C(10000000)
-#define PROMISED_PAUSE_PER_JOB_US UINT64_C(100)
+#define NEEDED_PAUSE_US         UINT64_C(10000000)
+#define NEEDED_PAUSE_PER_JOB_US UINT64_C(100)
 
-#define KEY_PERIODS               (USER_KEY_TTL_S / GENERATED_KEY_TTL_S)
+#define KEY_PERIODS             (USER_KEY_TTL_S / GENERATED_KEY_TTL_S)
 
 struct retention_state {
 	/* Pending batches with deletions; 0 if none. Each sweep waits for its previous batch. */
@@ -40,8 +40,8 @@ struct retention_state {
 	uint64_t keys_token;
 	uint64_t evicted_us; /* the latest end of a job that this director has evicted */
 
-	uint64_t promised_scan_us; /* when the search for expired results continues */
-	uint32_t promised_left;    /* jobs; 0 between searches */
+	uint64_t needed_scan_us; /* when the search for expired results continues */
+	uint32_t needed_left;    /* jobs; 0 between searches */
 
 	uint64_t key_scan_us;        /* when the key scan continues */
 	struct state_key key_cursor; /* last key visited; empty between scans */
@@ -69,7 +69,7 @@ static void evict(struct director *d, struct job_entry *entry)
 		return;
 	}
 	if (result_retention_needs_record(d, entry)) {
-		job_history_move(&d->jobs.history, &entry->history, HISTORY_PROMISED);
+		job_history_move(&d->jobs.history, &entry->history, HISTORY_NEEDED);
 		return;
 	}
 	if (!arrays_purge_elements(d, entry, &d->retention->history_token)) {
@@ -164,22 +164,22 @@ static struct retention_rule kept_elements_rule(const struct director *d)
 }
 
 /* A confirmation changes the record, which returns it to its class. This finds those that expire. */
-static void sweep_promised(struct director *d)
+static void sweep_needed(struct director *d)
 {
 	struct retention_state *state = d->retention;
-	const uint32_t count = d->jobs.history.counts[HISTORY_PROMISED];
+	const uint32_t count = d->jobs.history.counts[HISTORY_NEEDED];
 
-	if (count == 0 || d->now_us < state->promised_scan_us)
+	if (count == 0 || d->now_us < state->needed_scan_us)
 		return;
-	if (state->promised_left == 0)
-		state->promised_left = count;
-	const uint32_t budget = (uint32_t)min_u64(state->promised_left, SWEEP_PER_TURN);
+	if (state->needed_left == 0)
+		state->needed_left = count;
+	const uint32_t budget = (uint32_t)min_u64(state->needed_left, SWEEP_PER_TURN);
 
-	retry_evictions(d, HISTORY_PROMISED, budget);
-	state->promised_left -= budget;
-	if (state->promised_left == 0)
-		state->promised_scan_us =
-			d->now_us + PROMISED_PAUSE_US + count * PROMISED_PAUSE_PER_JOB_US;
+	retry_evictions(d, HISTORY_NEEDED, budget);
+	state->needed_left -= budget;
+	if (state->needed_left == 0)
+		state->needed_scan_us =
+			d->now_us + NEEDED_PAUSE_US + count * NEEDED_PAUSE_PER_JOB_US;
 }
 
 static void sweep_history(struct director *d)
@@ -196,7 +196,7 @@ static void sweep_history(struct director *d)
 	sweep_class(d, HISTORY_FAILED, failure_rule(d, d->config.history_max));
 	sweep_class(d, HISTORY_KEPT, by_age);
 	retry_evictions(d, HISTORY_AWAITED, AWAITED_PER_TURN);
-	sweep_promised(d);
+	sweep_needed(d);
 	if (!d->retention->history_token)
 		d->retention->history_token = arrays_sweep(d, for_elements, kept_elements_rule(d));
 }
@@ -317,9 +317,9 @@ static void retention_turn(struct director *d)
 static uint64_t retention_deadline_us(const struct director *d)
 {
 	const bool may_scan =
-		d->jobs.history.counts[HISTORY_PROMISED] > 0 && !d->retention->history_token;
+		d->jobs.history.counts[HISTORY_NEEDED] > 0 && !d->retention->history_token;
 
-	return min_u64(may_scan ? d->retention->promised_scan_us : UINT64_MAX,
+	return min_u64(may_scan ? d->retention->needed_scan_us : UINT64_MAX,
 		       result_quota_deadline_us(d));
 }
 

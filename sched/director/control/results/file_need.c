@@ -1,48 +1,10 @@
 /* The rule for keeping files. */
 #include "sched/director/control/results/file_need.h"
 
-#include "core/base/minmax.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/results/checkpoints.h"
 #include "sched/director/control/results/inputs.h"
-#include "sched/director/control/role/wall_clock.h"
-
-/* `default_keep_s` applies if the record has none. */
-static uint64_t expiry_us(const struct director *d, const struct job_entry *entry,
-			  uint64_t default_keep_s)
-{
-	const struct array_state *own = job_index_as_array(&d->jobs, entry);
-	const struct array_state *array = job_index_parent_array(&d->jobs, entry);
-	const uint64_t keep_s = own ? own->results.keep_s : entry->results_keep_s;
-	uint64_t ended_us = entry->ended_us;
-
-	if (array && array->entry && !array->entry->ended)
-		return UINT64_MAX;
-	if (array && array->entry)
-		ended_us = max_u64(ended_us, array->entry->ended_us);
-	return ended_us + (keep_s > 0 ? keep_s : default_keep_s) * SECOND_US;
-}
-
-uint64_t results_expiry_us(const struct director *d, const struct job_entry *entry)
-{
-	return expiry_us(d, entry, d->config.output_keep_s);
-}
-
-static bool has_passed(const struct director *d, uint64_t wall_us)
-{
-	return wall_clock_expiry_us(d) > wall_us;
-}
-
-bool results_have_expired(const struct director *d, const struct job_entry *entry,
-			  uint64_t default_keep_s)
-{
-	return has_passed(d, expiry_us(d, entry, default_keep_s));
-}
-
-static bool has_expired(const struct director *d, const struct job_entry *entry)
-{
-	return entry->ended && has_passed(d, results_expiry_us(d, entry));
-}
+#include "sched/director/control/results/result_terms.h"
 
 /* Once a dependent or a drain has asked for a copy, the worker may have dropped its archive. So the
  * copy stays pinned for as long as the results are needed. */
@@ -69,7 +31,7 @@ static struct file_need need_of_results(const struct director *d, const struct j
 	const enum results_fate fate = results_fate(d, entry);
 	const bool has_succeeded = entry->state == JOB_DONE || entry->state == JOB_EXECUTED;
 
-	need.for_owner = fate == RESULTS_UNCLAIMED && !has_expired(d, entry);
+	need.for_owner = fate == RESULTS_UNCLAIMED && !result_terms_have_expired(d, entry);
 	need.for_dependent = has_succeeded && inputs_has_dependents(d, entry);
 	if (fate == RESULTS_DELETED)
 		need.verdict = FILE_DELETED;
@@ -86,7 +48,7 @@ static struct file_need need_of_unpacked(const struct director *d, const struct 
 		return (struct file_need){.verdict = FILE_CACHE};
 	if (entry->ended && results_fate(d, entry) == RESULTS_DELETED)
 		return (struct file_need){.verdict = FILE_DELETED};
-	if (has_expired(d, entry))
+	if (result_terms_have_expired(d, entry))
 		return (struct file_need){.verdict = FILE_CACHE};
 	return (struct file_need){.verdict = FILE_NEEDED, .for_owner = entry->ended};
 }
@@ -94,7 +56,7 @@ static struct file_need need_of_unpacked(const struct director *d, const struct 
 static struct file_need need_of_checkpoint(const struct director *d, const struct job_entry *entry)
 {
 	if (!entry->has_checkpoint_holder || !checkpoints_job_may_continue(d, entry) ||
-	    has_expired(d, entry))
+	    result_terms_have_expired(d, entry))
 		return (struct file_need){.verdict = FILE_CACHE};
 	return (struct file_need){.verdict = FILE_NEEDED, .is_pinned = true};
 }

@@ -4,7 +4,7 @@
  *
  * The answer follows from the records alone, so it survives a failover. The history (retention.h),
  * the copies (result_copies.h) and the workers (sched/proto/results/result_checks.h) all ask here.
- * result_quota.h bounds what is needed. */
+ * result_terms.h says when an owner's need ends by itself, and result_quota.h bounds what is needed. */
 #pragma once
 
 #include "sched/director/control/results/result_records.h"
@@ -40,9 +40,3 @@ static inline bool file_is_needed(const struct director *d, const struct job_ent
 {
 	return file_need(d, entry, kind).verdict == FILE_NEEDED;
 }
-
-/* When the owner's need ends, by the wall clock. UINT64_MAX for an element whose array has not ended. */
-uint64_t results_expiry_us(const struct director *d, const struct job_entry *entry);
-/* `default_keep_s` applies if the job's worker has not reported its own. */
-bool results_have_expired(const struct director *d, const struct job_entry *entry,
-			  uint64_t default_keep_s);

@@ -17,7 +17,7 @@ static inline bool results_are_in_last_attempt(const struct job_entry *entry)
 	return !entry->has_steps && !entry->has_checkpoint && !id_is_none(entry->worker_id);
 }
 
-/* That of its own record, or of its array's. */
+/* That of its own record, or of its array's. Results are confirmed once the term of a read ends. */
 enum results_fate results_fate(const struct director *d, const struct job_entry *entry);
 /* They are confirmed or deleted. */
 bool results_are_released(const struct director *d, const struct job_entry *entry);

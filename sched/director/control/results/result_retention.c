@@ -13,6 +13,7 @@
 #include "sched/director/control/results/checkpoints.h"
 #include "sched/director/control/results/result_originals.h"
 #include "sched/director/control/results/result_quota.h"
+#include "sched/director/control/results/result_terms.h"
 #include "sched/director/control/role/failover.h"
 #include "sched/director/control/txn.h"
 #include "sched/director/control/workers/worker_command.h"
@@ -110,10 +111,10 @@ static bool has_one_source(const struct job *job)
 
 /* The state that one of an ended job's archives is to have on its worker. */
 static enum result_state wanted_state(const struct director *d, const struct job_entry *entry,
-				      struct attempt attempt, bool was_sent, uint64_t worker_keep_s)
+				      struct attempt attempt, bool was_sent)
 {
 	const enum results_fate fate = results_fate(d, entry);
-	const bool has_expired = results_have_expired(d, entry, worker_keep_s);
+	const bool has_expired = result_terms_have_expired(d, entry);
 	/* The copy that --replicate asks for outlives a download, and needs the archive first. */
 	const bool awaits_copy =
 		entry->replicate && fate != RESULTS_ABSENT && !original_has_copy(d, attempt);
@@ -162,8 +163,7 @@ static void promise_released_archives(struct director *d, const struct job_entry
 	if (entry->has_steps && !may_have_released_source(&job, sources, count))
 		return;
 	for (uint32_t i = 0; i < count; i++)
-		if (wanted_state(d, entry, sources[i].attempt, false, UINT32_MAX) ==
-		    RESULT_PROMISED)
+		if (wanted_state(d, entry, sources[i].attempt, false) == RESULT_PROMISED)
 			original_keep(d, &sources[i]);
 }
 
@@ -238,7 +238,7 @@ bool result_retention_record_return(struct director *d, struct job_entry *entry,
 /* A download by a client that cannot confirm counts for each archive, and for the record if that is
  * the only one. Returns the archive's next state. */
 static enum result_state check_archive(struct director *d, const struct worker_entry *worker,
-				       const struct result_check *check, uint32_t worker_keep_s)
+				       const struct result_check *check)
 {
 	struct job_entry *entry = job_index_find(&d->jobs, check->attempt.job);
 	const bool was_sent = check->state == RESULT_SENT;
@@ -259,7 +259,7 @@ static enum result_state check_archive(struct director *d, const struct worker_e
 	/* Most checks are about a job's last attempt, and need not read its record. */
 	if (fate == RESULTS_DELETED ||
 	    (!was_sent && attempt_equal(check->attempt, job_entry_attempt(entry))))
-		return wanted_state(d, entry, check->attempt, was_sent, worker_keep_s);
+		return wanted_state(d, entry, check->attempt, was_sent);
 	if (!job_entry_is_committed(entry) || txn_read_job(d, entry, &job) != OK)
 		return check->state;
 	if (!result_sources_include(&job, check->attempt, worker->id)) {
@@ -270,15 +270,14 @@ static enum result_state check_archive(struct director *d, const struct worker_e
 		return RESULT_RELEASED;
 	}
 	if (fate != RESULTS_UNCLAIMED)
-		return wanted_state(d, entry, check->attempt, was_sent, worker_keep_s);
+		return wanted_state(d, entry, check->attempt, was_sent);
 	if (was_sent && has_one_source(&job)) {
 		if (!may_stage(d, entry))
 			return check->state;
 		(void)result_retention_stage(d, entry, &job, RESULTS_CONFIRMED);
-		return wanted_state(d, entry, check->attempt, was_sent, worker_keep_s);
+		return wanted_state(d, entry, check->attempt, was_sent);
 	}
-	const enum result_state next =
-		wanted_state(d, entry, check->attempt, was_sent, worker_keep_s);
+	const enum result_state next = wanted_state(d, entry, check->attempt, was_sent);
 
 	/* Only the worker knows of this download. */
 	return next == RESULT_PROMISED ? check->state : next;
@@ -308,6 +307,29 @@ static void add_details(const struct director *d, const struct result_check *che
 		answer->owner = check->owner;
 }
 
+static void log_if_expired(struct director *d, const struct result_check *check,
+			   enum result_state next)
+{
+	if (check->state != RESULT_PROMISED || next != RESULT_RELEASED)
+		return;
+	const struct job_entry *entry = job_index_find(&d->jobs, check->attempt.job);
+
+	if (entry && results_fate(d, entry) == RESULTS_UNCLAIMED &&
+	    result_terms_have_expired(d, entry))
+		outbox_log(d->outbox, LOG_LEVEL_WARN,
+			   "result files expired without being fetched: job=%s",
+			   id_text(entry->id).s);
+}
+
+static bool is_outside_quota(const struct director *d, const struct result_check *check)
+{
+	const struct job_entry *entry = job_index_find(&d->jobs, check->attempt.job);
+
+	return entry && check->state == RESULT_PROMISED && !check->is_unpacked &&
+	       file_need(d, entry, FILE_RESULTS).for_owner &&
+	       result_terms_expect_no_fetch(d, entry);
+}
+
 void result_retention_handle_checks(struct director *d, const struct event *event)
 {
 	struct worker_entry *worker = worker_table_find(&d->workers, event->frame.peer.id);
@@ -320,9 +342,11 @@ void result_retention_handle_checks(struct director *d, const struct event *even
 	for (uint32_t i = 0; i < checks.count; i++) {
 		const struct result_check *check = &checks.items[i];
 		struct result_check next = {.attempt = check->attempt,
-					    .state =
-						    check_archive(d, worker, check, checks.keep_s)};
+					    .state = check_archive(d, worker, check)};
 
+		log_if_expired(d, check, next.state);
+		if (next.state == RESULT_PROMISED && is_outside_quota(d, check))
+			next.state = RESULT_SENT;
 		add_details(d, check, &next);
 		if (next.state != check->state || next.owner != 0)
 			answer.items[answer.count++] = next;
@@ -335,7 +359,7 @@ static void notify_source(struct director *d, const struct job_entry *entry,
 			  const struct result_source *source)
 {
 	const struct worker_entry *worker = worker_table_find(&d->workers, source->worker);
-	const enum result_state state = wanted_state(d, entry, source->attempt, false, UINT32_MAX);
+	const enum result_state state = wanted_state(d, entry, source->attempt, false);
 
 	if (!worker || !worker_entry_is_accepted(worker) || state == RESULT_PROMISED)
 		return;
@@ -526,14 +550,21 @@ static bool release_input(struct director *d, const struct job *dependent,
 	if (!has_received_inputs(dependent))
 		return true;
 	const bool took_all_files = input->path.len == 0;
+	const bool begins_term = result_terms_change_with_read(d, entry, RESULTS_UNCONFIRMED);
 
-	if (took_all_files && !may_stage(d, entry))
+	if ((took_all_files || begins_term) && !may_stage(d, entry))
 		return false;
-	if (took_all_files && txn_read_job(d, entry, &job) == OK &&
-	    strcmp(OWNER_OF(d->map, &job).key, OWNER_OF(d->map, dependent).key) == 0)
+	const bool is_owner =
+		txn_read_job(d, entry, &job) == OK &&
+		strcmp(OWNER_OF(d->map, &job).key, OWNER_OF(d->map, dependent).key) == 0;
+
+	if (is_owner && took_all_files) {
 		(void)result_retention_stage(d, entry, &job, RESULTS_CONFIRMED);
-	else
-		notify_of_delivery(d, entry);
+		return true;
+	}
+	notify_of_delivery(d, entry);
+	if (is_owner && begins_term)
+		(void)result_terms_stage_read(d, entry, &job, RESULTS_UNCONFIRMED);
 	return true;
 }
 
@@ -584,8 +615,7 @@ bool result_retention_uses_quota(const struct director *d, const struct job_entr
 	if (results_fate(d, entry) == RESULTS_ABSENT)
 		return false;
 	return file_need(d, entry, FILE_RESULTS).for_owner ||
-	       wanted_state(d, entry, job_entry_attempt(entry), false, d->config.output_keep_s) ==
-		       RESULT_PROMISED;
+	       wanted_state(d, entry, job_entry_attempt(entry), false) == RESULT_PROMISED;
 }
 
 struct places {

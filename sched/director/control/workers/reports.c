@@ -45,6 +45,9 @@ static enum err decode_report(const struct director *d, struct bytes body,
 
 	if (!schema_upgrade_reached(d, SCHEMA_OUTPUT_VERDICT))
 		out->gaps = (struct output_gaps){0};
+	if (err == OK && out->results_keep_s == KEEP_UNTIL_FETCHED &&
+	    !schema_upgrade_reached(d, SCHEMA_TERMS))
+		out->results_keep_s = TERM_S;
 	if (err == OK && out->end_reason == END_REASON_SHORTAGE &&
 	    !schema_upgrade_reached(d, SCHEMA_SHORTAGES))
 		out->end_reason = END_REASON_OTHER;
