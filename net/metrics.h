@@ -70,7 +70,7 @@
 	X(METRIC_VOTERS_HEALTHY, GAUGE, "voters_healthy", "",                                      \
 	  "Voters that this scheduler knows to be reachable and able to write")                    \
 	X(METRIC_FAILURE_TOLERANCE, GAUGE, "failure_tolerance", "",                                \
-	  "Voters that can fail now without stopping commits; schedulers only")                    \
+	  "Voters that can fail without stopping commits or losing files; schedulers only")                    \
 	X(METRIC_EPOCH_TERM, GAUGE, "epoch_term", "",                                              \
 	  "Raft term of the latest epoch known to this node's store")                              \
 	X(METRIC_STORE_POSITION, GAUGE, "store_position", "",                                      \

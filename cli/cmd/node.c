@@ -391,7 +391,7 @@ static const struct command_option shutdown_options[] = {
 };
 
 static const struct command_option leave_options[] = {
-	{.name = "--force", .help = "Leave even if this node has the only copy of results"},
+	{.name = "--force", .help = "Leave even if this node has the only copy of needed files"},
 	{0},
 };
 
@@ -496,7 +496,7 @@ static const struct command subcommands[] = {
 		.description =
 			"A member-only node must be dead or have left. If the node is a "
 			"voter, its vote moves at once. "
-			"Refused while it is connected, has the only copy of a result, or the "
+			"Refused while it is connected, has the only copy of a needed file, or the "
 			"lease of its jobs has not expired. If it does return with jobs still "
 			"running, decide "
 			"about them with `witan node restore` or `witan node discard`.",
@@ -574,7 +574,7 @@ static const struct command subcommands[] = {
 		.description = "The node moves its unfetched result files to the schedulers, gives "
 			       "up the director role and its vote, is removed from "
 			       "the worker list, and stops. It stays if it has the only copy of a "
-			       "result. Asks for confirmation.",
+			       "needed file. Asks for confirmation.",
 		.options = {deadline_options, shutdown_options, leave_options, yes_options},
 		.examples = {"witan node leave --yes --wait"},
 		.scope = SCOPE_LOCAL,

@@ -27,7 +27,7 @@
 	"cancelled or archived. An unfinished job must first run again, or be cancelled.\n"        \
 	"Then repeat this command"
 #define DRAIN_ADVICE REMEDIES ".\nThe worker stays drained. With --force, this is only a warning."
-#define LEAVE_ADVICE REMEDIES ".\nThe node stays. With --force it leaves, and gives the results up."
+#define LEAVE_ADVICE REMEDIES ".\nThe node stays. With --force it leaves, and gives the files up."
 #define DOWN_ADVICE  "The worker does not answer. Start it and repeat this command, or add --force."
 
 static const struct held_results_request list_only = {0};
@@ -64,11 +64,18 @@ static void print_jobs(const struct held_results *results)
 {
 	const size_t count = held_results_count(results);
 
-	for (size_t i = 0; i < count && i < NAMED_JOBS_MAX; i++)
-		fprintf(stderr, "  witan job fetch %s%s%s\n",
-			id_text(held_results_job(results, i)).s, results->is_moving ? "  # " : "",
-			results->is_moving ? move_state_reason(held_results_state(results, i))
-					   : "");
+	if (results->definitions[0] != '\0')
+		fprintf(stderr, "  the uploads of %s\n", results->definitions);
+	for (size_t i = 0; i < count && i < NAMED_JOBS_MAX; i++) {
+		const struct id job = held_results_job(results, i);
+		const uint32_t state = held_results_state(results, i);
+
+		if (!id_is_none(job))
+			fprintf(stderr, "  witan job %s %s%s%s\n",
+				state == MOVE_SOLE_INPUT ? "show" : "fetch", id_text(job).s,
+				results->is_moving ? "  # " : "",
+				results->is_moving ? move_state_reason(state) : "");
+	}
 	if (count > NAMED_JOBS_MAX)
 		fprintf(stderr, "  and %zu more; see `witan node results` while it runs\n",
 			held_results_total(results) - NAMED_JOBS_MAX);
@@ -82,8 +89,9 @@ static int report_results(const struct held_results *results, const char *advice
 
 	if (count == 0)
 		return EXIT_OK;
-	fail(code, "%s%s holds the only copy of %zu unfetched job result(s)%s%s",
+	fail(code, "%s%s holds the only copy of %zu %s%s%s",
 	     advice ? "" : "warning: ", results->name, held_results_total(results),
+	     held_results_have_inputs(results) ? "needed file(s)" : "unfetched job result(s)",
 	     results->bytes ? ", " : "",
 	     results->bytes ? resources_memory_text(results->bytes).s : "");
 	print_jobs(results);
@@ -233,7 +241,7 @@ static int report_stay(const struct held_results *results)
 			    results->name, results->running);
 	return fail(EXIT_ERROR,
 		    "%s has not left: it was told to stop instead, or no director confirmed that "
-		    "other schedulers have its results. See its log, and try again or add --force",
+		    "other schedulers have its files. See its log, and try again or add --force",
 		    results->name);
 }
 

@@ -2,7 +2,9 @@
 #include "net/node/file_transfer.h"
 
 #include <sodium.h>
+#include <stdio.h>
 
+#include "core/proto/status_values.h"
 #include "gossip/swim.h"
 #include "net/node/access_gate.h"
 #include "net/node/dispatch.h"
@@ -59,6 +61,43 @@ bool node_files_has_blob(void *context, const struct blob_id *id)
 	const struct node *n = context;
 
 	return transfer_has_blob(n->transfer, id) && !is_leaving(n);
+}
+
+bool node_files_find_sole(void *context, const struct sole_file_search *search)
+{
+	struct node *n = context;
+
+	return transfer_find_sole_files(n->transfer, search, n->now_us);
+}
+
+bool node_files_is_unavailable(void *context, const struct blob_id *id)
+{
+	const struct node *n = context;
+
+	return transfer_is_unavailable(n->transfer, id);
+}
+
+void node_files_limit_tolerance(const struct node *n, struct store_description *store)
+{
+	if (store->quorum.tolerance == 0)
+		return;
+	const struct file_tolerance files = transfer_file_tolerance(n->transfer);
+	char *text = store->fault_tolerance;
+
+	if (files.failures >= store->quorum.tolerance)
+		return;
+	store->quorum.tolerance = files.failures;
+	if (files.failures > 0)
+		snprintf(text, STORE_TOLERANCE_MAX,
+			 SURVIVES_PREFIX_TOLERATES
+			 "the loss of any %u; some needed files have only %u copies",
+			 files.failures, files.failures + 1);
+	else if (files.single_count > 0)
+		snprintf(text, STORE_TOLERANCE_MAX,
+			 "the loss of one scheduler can lose files: %u without a second copy",
+			 files.single_count);
+	else
+		snprintf(text, STORE_TOLERANCE_MAX, "the copies of files are being counted");
 }
 
 uint8_t node_files_admit(void *context, uint32_t uid, uint64_t limit, const struct job_files *files,

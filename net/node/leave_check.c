@@ -1,4 +1,4 @@
-/* Keeps a node that leaves until its results are safe, or makes it stay. */
+/* Keeps a node that leaves until its files are safe, or makes it stay. */
 #include "net/node/leave_check.h"
 
 #include <stdio.h>
@@ -10,10 +10,8 @@
 #include "gossip/swim.h"
 #include "net/node/internal.h"
 #include "sched/api/workers.h"
-#include "sched/job/records/result_copy.h"
 #include "sched/proto/results/held_results.h"
 #include "sched/proto/results/result_moves.h"
-#include "sched/store/store.h"
 #include "sched/transfer/transfer.h"
 #include "sched/worker/worker.h"
 
@@ -46,19 +44,7 @@ static uint32_t count_pending_checkpoints(const struct node *n)
 
 static bool may_keep_copies(const struct node *n)
 {
-	struct bytes key = state_key_prefix(STATE_RESULT_COPY), record, name;
-	struct result_copy copy;
-
-	if (!n->director)
-		return false;
-	/* A stored file may be a copy whose record has not been applied here yet. */
-	if (transfer_has_any_blob(n->transfer) && !id_is_none(n->lifecycle.leader))
-		return true;
-	while (kv_next(store_map(n->store), key, &key, &record) == OK &&
-	       state_key_kind(key, &name) == STATE_RESULT_COPY)
-		if (result_copy_decode(record, &copy) == OK && result_copy_is_pinned(&copy))
-			return true;
-	return false;
+	return n->director && transfer_may_hold_pinned_files(n->transfer);
 }
 
 bool leave_check_is_needed(const struct node *n)
@@ -89,10 +75,14 @@ static void log_results(struct node *n, const struct held_results *results)
 	const size_t count = held_results_count(results);
 
 	for (size_t i = 0; i < count && i < LOGGED_JOBS_MAX; i++)
-		outbox_log(n->effects, LOG_LEVEL_WARN,
-			   "result files were not moved: job=%s why=\"%s\"",
-			   id_text(held_results_job(results, i)).s,
-			   move_state_reason(held_results_state(results, i)));
+		if (!id_is_none(held_results_job(results, i)))
+			outbox_log(n->effects, LOG_LEVEL_WARN,
+				   "result files were not moved: job=%s why=\"%s\"",
+				   id_text(held_results_job(results, i)).s,
+				   move_state_reason(held_results_state(results, i)));
+	if (results->definitions[0] != '\0')
+		outbox_log(n->effects, LOG_LEVEL_WARN, "uploads were not moved: of=\"%s\"",
+			   results->definitions);
 	if (count > LOGGED_JOBS_MAX)
 		outbox_log(n->effects, LOG_LEVEL_WARN,
 			   "further result files were not moved: jobs=%zu",
@@ -102,10 +92,10 @@ static void log_results(struct node *n, const struct held_results *results)
 static const char *describe_obstacle(const struct held_results *results)
 {
 	if (held_results_count(results) > 0)
-		return "this node has the only copy of results";
+		return "this node has the only copy of needed files";
 	if (results->running > 0)
 		return "jobs are still saving their results";
-	return "no director confirms that other schedulers have this node's results";
+	return "no director confirms that other schedulers have this node's files";
 }
 
 static enum leave_verdict stop_waiting(struct node *n)
@@ -178,12 +168,18 @@ static enum leave_verdict decide(struct node *n)
 		return stop_for_checkpoints(n);
 	if (check->round == 0) {
 		check->round = n->wall_us; /* so that it differs after a restart */
-		check->answered_us = n->now_us;
+		check->withdrawn_us = check->answered_us = n->now_us;
 	}
-	if (check->verdict == LEAVE_GO || !may_keep_copies(n)) {
+	if (!may_keep_copies(n)) {
 		buffer_clear(&check->results);
 		return LEAVE_GO;
 	}
+	/* The director's answer leaves out the inputs of failed jobs, which are only offered. */
+	const bool is_copying = transfer_check_own_files(n->transfer, check->withdrawn_us,
+							 n->now_us) == OWN_FILES_PENDING;
+
+	if (check->verdict == LEAVE_GO)
+		return is_copying && !is_late ? LEAVE_WAIT : LEAVE_GO;
 	if (check->verdict == LEAVE_STAY || is_late ||
 	    n->now_us >= check->answered_us + MOVE_WAIT_US)
 		return stop_waiting(n);
@@ -198,46 +194,6 @@ enum leave_verdict leave_check_poll(struct node *n)
 
 	check->is_going = verdict == LEAVE_GO;
 	return check->is_going && n->now_us < check->client_until_us ? LEAVE_WAIT : verdict;
-}
-
-/* True if it has no record of the job, because this node's state may be behind the director's. */
-static bool may_have_copy(const struct node *n, struct id job)
-{
-	const struct state_key first = result_copy_key((struct attempt){.job = job});
-	struct bytes key = bytes_of(first.data, first.len - sizeof(uint32_t)), record;
-	struct result_copy copy;
-	bool has_record = false;
-
-	while (kv_next(store_map(n->store), key, &key, &record) == OK &&
-	       state_key_kind(key, &(struct bytes){0}) == STATE_RESULT_COPY &&
-	       result_copy_decode(record, &copy) == OK && id_equal(copy.attempt.job, job)) {
-		if (transfer_has_blob(n->transfer, &copy.blob))
-			return true;
-		has_record = true;
-	}
-	return !has_record;
-}
-
-/* The director lists the copies that are not safe. Keep those that this node has. */
-static void keep_own_copies(struct node *n, struct held_results results)
-{
-	AUTO_BUFFER jobs = BUFFER_INIT(FRAME_MAX);
-	AUTO_BUFFER states = BUFFER_INIT(FRAME_MAX);
-	const size_t count = held_results_count(&results);
-	const bool may_be_cut = count >= PROMISED_MAX;
-
-	for (size_t i = 0; i < count; i++) {
-		const struct id job = held_results_job(&results, i);
-		const uint8_t state = (uint8_t)held_results_state(&results, i);
-
-		if (!may_be_cut && !may_have_copy(n, job))
-			continue;
-		must_ok(buffer_append(&jobs, bytes_of(&job, sizeof(job))));
-		must_ok(buffer_append(&states, bytes_of(&state, 1)));
-	}
-	results.jobs = buffer_bytes(&jobs);
-	results.move_states = buffer_bytes(&states);
-	must_ok(held_results_encode(&results, &n->leave_check.results));
 }
 
 bool leave_check_take_response(struct node *n, const struct event *event)
@@ -255,8 +211,7 @@ bool leave_check_take_response(struct node *n, const struct event *event)
 		return true;
 	check->answered_us = n->now_us;
 	buffer_clear(&check->results);
-	keep_own_copies(n, results);
-	results = kept_results(n);
+	must_ok(held_results_encode(&results, &check->results));
 	if (held_results_count(&results) == 0)
 		check->verdict = LEAVE_GO;
 	else

@@ -1,10 +1,8 @@
 /* Decides whether a node that leaves may go. Unless it is forced, it stays while it has the only copy
- * of a promised result.
+ * of a needed file.
  *
- * Its worker knows the results that were saved here. A scheduler then withdraws: it tells whoever
- * checks a copy that it is leaving. Only then does it ask the director, with RPC_WORKER_RESULTS, to
- * check all copies again. So of two schedulers that leave, at most one can count on the other, and
- * that other cannot count on the first. */
+ * Its worker knows the results that were saved here. A scheduler then withdraws, and asks the director
+ * with RPC_WORKER_RESULTS to count the holders of all pinned files again (sched/transfer/ledger.h). */
 #pragma once
 
 #include "core/machine/event.h"
@@ -17,6 +15,7 @@ struct leave_check {
 	uint64_t deadline_us;
 	uint64_t drained_us; /* when the drain ended, or 0 */
 	uint64_t round;      /* of its requests to the director; 0 until it has withdrawn */
+	uint64_t withdrawn_us;
 	uint64_t next_request_us;
 	uint64_t answered_us;       /* by the director, or 0 */
 	enum leave_verdict verdict; /* from its last answer */
@@ -26,7 +25,7 @@ struct leave_check {
 };
 
 void leave_check_begin(struct node *n, uint64_t deadline_us);
-/* Whether the node may have results at all. */
+/* Whether the node may have needed files at all. */
 bool leave_check_is_needed(const struct node *n);
 /* Whether the copies on this scheduler no longer count. */
 bool leave_check_has_withdrawn(const struct node *n);

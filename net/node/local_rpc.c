@@ -9,6 +9,7 @@
 #include "discovery/discovery.h"
 #include "gossip/swim.h"
 #include "net/node/dispatch.h"
+#include "net/node/file_transfer.h"
 #include "net/node/health.h"
 #include "net/node/lifecycle.h"
 #include "net/node/node_listing.h"
@@ -105,6 +106,7 @@ static void handle_director_status(struct node *n, const struct event *event,
 		columns.outage_ms = role->record.outage_ms;
 	}
 	store_describe(n->store, n->now_us, &store);
+	node_files_limit_tolerance(n, &store);
 	listing_init_view(&listing, &director_view, request, FRAME_MAX);
 	store_listing_add_rows(&store, &columns, &listing);
 	respond_with_listing(event, &listing, n->effects);

@@ -326,6 +326,8 @@ static void open_director(struct node *n, const struct node_options *options)
 		.store_key = n->keyring->store_key,
 		.admit_files = node_files_admit,
 		.has_blob = node_files_has_blob,
+		.find_sole_files = node_files_find_sole,
+		.is_unavailable = node_files_is_unavailable,
 		.store_duty = store_duty_of,
 		.remove_member = member_removal_send,
 		.context = n,

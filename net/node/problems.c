@@ -43,6 +43,8 @@ static void ask_sources(struct node *n, struct problem_list *list)
 		transfer_list_problems(n->transfer, list);
 		problem_reports_list_missing(n, list);
 	}
+	if (n->lifecycle.is_director)
+		transfer_list_ledger_problems(n->transfer, list);
 }
 
 static void check(struct node *n)

@@ -1,7 +1,6 @@
 /* Tells the store when this node can change its role. */
 #include "net/node/role_change.h"
 
-#include "net/node/dispatch.h"
 #include "net/node/host_problems.h"
 #include "net/node/internal.h"
 #include "sched/store/embedded/embedded.h"
@@ -31,10 +30,9 @@ void role_change_prepare(struct node *n)
 	embedded_allow_role_changes(n->embedded, can_change(n));
 	if (!is_demoting(n) || !can_change(n))
 		return;
-	if (transfer_hand_over(n->transfer, embedded_demotion_ordered_us(n->embedded), n->now_us,
-			       n->effects))
+	if (transfer_check_own_files(n->transfer, embedded_demotion_ordered_us(n->embedded),
+				     n->now_us) == OWN_FILES_SAFE)
 		embedded_accept_demotion(n->embedded);
-	node_dispatch_effects(n, COMPONENT_TRANSFER);
 }
 
 bool role_change_is_due(const struct node *n)

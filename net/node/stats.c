@@ -2,6 +2,7 @@
 #include "net/node/stats.h"
 
 #include "gossip/swim.h"
+#include "net/node/file_transfer.h"
 #include "net/node/health.h"
 #include "net/node/problem_metrics.h"
 #include "net/transport/link.h"
@@ -48,13 +49,15 @@ static void collect_health(const struct node *n, struct metrics *metrics)
 {
 	const struct node_health health = node_health(n);
 	const enum health_level level = health_describe(health.condition)->level;
+	struct store_description store = {.quorum = health.quorum};
 
 	metrics_set(metrics, METRIC_HEALTH_OK, level == HEALTH_OK);
 	metrics_set(metrics, METRIC_HEALTH_DEGRADED, level == HEALTH_DEGRADED);
 	metrics_set(metrics, METRIC_HEALTH_UNAVAILABLE, level == HEALTH_UNAVAILABLE);
 	metrics_set(metrics, METRIC_VOTERS, health.quorum.voters);
 	metrics_set(metrics, METRIC_VOTERS_HEALTHY, health.quorum.healthy);
-	metrics_set(metrics, METRIC_FAILURE_TOLERANCE, health.quorum.tolerance);
+	node_files_limit_tolerance(n, &store);
+	metrics_set(metrics, METRIC_FAILURE_TOLERANCE, store.quorum.tolerance);
 }
 
 static void collect_director(struct node *n, struct metrics *metrics)

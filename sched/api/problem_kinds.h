@@ -190,6 +190,14 @@
 	X(PROBLEM_CHECKPOINT_UNSTORED, "checkpoint-unstored", DIRECTOR, WARNING, \
 	  "jobs wait for their owner, because their only checkpoint could not be stored", \
 	  "fix the cause, then resume or retry them; they start over") \
+	X(PROBLEM_FILES_SINGLE, "files-single", DIRECTOR, WARNING, \
+	  "needed files are on only one scheduler", \
+	  "wait for the copies, or make room on the other schedulers: see files_max", \
+	  .after_s = 30) \
+	X(PROBLEM_FILES_UNAVAILABLE, "files-unavailable", DIRECTOR, ERROR, \
+	  "needed files are on no running scheduler", \
+	  "start the schedulers that are down; if they are gone, submit or put the work again", \
+	  .after_s = 10) \
 	X(PROBLEM_STATE_FULL, "state-full", DIRECTOR, ERROR, \
 	  "the cluster is near its limit of jobs or of state, where it refuses submissions", \
 	  "let the queue drain, or cancel jobs") \

@@ -57,7 +57,7 @@ struct worker_admin_request {
 	bool powered_off;     /* for a removal: the admin knows that its attempts have ended */
 	char reason[WORKER_ADMIN_REASON_MAX + 1]; /* for a drain or disable; may be empty */
 	bool force; /* for a removal: even if results are lost, or the member is unknown */
-	/* For RPC_WORKER_RESULTS from a leaving scheduler. Each new one starts an audit of the copies. */
+	/* For RPC_WORKER_RESULTS from a leaving scheduler. Each new one starts a recount of the copies. */
 	uint64_t leave_round;
 };
 

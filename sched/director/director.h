@@ -42,6 +42,7 @@
 
 struct credentials;
 struct director;
+struct sole_file_search;
 
 /* Where a default is given, 0 selects it. */
 struct director_config {
@@ -85,6 +86,9 @@ struct director_config {
 	uint8_t (*remove_member)(void *context, const char *name, bool force, const char **error);
 	/* Optional: whether this node stores the blob. */
 	bool (*has_blob)(void *context, const struct blob_id *id);
+	/* Optional: see transfer_find_sole_files() and transfer_is_unavailable(). */
+	bool (*find_sole_files)(void *context, const struct sole_file_search *search);
+	bool (*is_unavailable)(void *context, const struct blob_id *id);
 	/* Optional: whether the store can do without this node, as for a reboot. */
 	enum store_duty (*store_duty)(void *context, struct id node);
 	void *context;

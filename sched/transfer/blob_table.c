@@ -14,7 +14,7 @@
 /* Per call, so that the outbox does not fill. */
 #define REMOVALS_MAX 4096u
 
-static struct id key_of(const struct blob_id *id)
+struct id blob_table_key(const struct blob_id *id)
 {
 	struct id key;
 
@@ -39,7 +39,7 @@ void blob_mark_verified(struct blob *blob, uint64_t now_us)
 
 struct blob *blob_table_find(const struct blob_table *table, const struct blob_id *id)
 {
-	const uint32_t slot = id_map_find(&table->by_key, key_of(id));
+	const uint32_t slot = id_map_find(&table->by_key, blob_table_key(id));
 
 	return slot != ID_MAP_NONE && blob_id_equal(&table->blobs[slot].id, id)
 		       ? &table->blobs[slot]
@@ -70,7 +70,7 @@ void blob_table_release(struct blob_table *table, uint32_t uid, uint64_t bytes)
 
 void blob_table_add(struct blob_table *table, const struct blob_id *id, uint64_t now_us)
 {
-	if (id_map_add(&table->by_key, key_of(id), table->count) != OK)
+	if (id_map_add(&table->by_key, blob_table_key(id), table->count) != OK)
 		return;
 	GROW(table->blobs, table->capacity, table->count + 1, 16);
 	table->blobs[table->count++] = (struct blob){.id = *id, .used_us = now_us};
@@ -83,7 +83,7 @@ void blob_table_remove(struct blob_table *table, const struct blob_id *id, struc
 {
 	if (!blob_table_find(table, id))
 		return;
-	const uint32_t slot = id_map_remove(&table->by_key, key_of(id));
+	const uint32_t slot = id_map_remove(&table->by_key, blob_table_key(id));
 
 	if (table->is_cache)
 		outbox_remove_lazy(outbox, blob_id_path(id).s);
@@ -94,8 +94,8 @@ void blob_table_remove(struct blob_table *table, const struct blob_id *id, struc
 	if (slot == --table->count)
 		return;
 	table->blobs[slot] = table->blobs[table->count];
-	(void)id_map_remove(&table->by_key, key_of(&table->blobs[slot].id));
-	must_ok(id_map_add(&table->by_key, key_of(&table->blobs[slot].id), slot));
+	(void)id_map_remove(&table->by_key, blob_table_key(&table->blobs[slot].id));
+	must_ok(id_map_add(&table->by_key, blob_table_key(&table->blobs[slot].id), slot));
 }
 
 static void load_name(void *context, const char *name)
@@ -153,7 +153,7 @@ static int compare_value(const void *left, const void *right)
 		return a->need < b->need ? -1 : 1;
 	if (a->used_us != b->used_us)
 		return a->used_us < b->used_us ? -1 : 1;
-	return id_cmp(key_of(&a->id), key_of(&b->id));
+	return id_cmp(blob_table_key(&a->id), blob_table_key(&b->id));
 }
 
 static bool fits(const struct blob_table *table, uint64_t limit, uint64_t bytes, uint32_t count)

@@ -17,7 +17,6 @@ struct blob {
 	uint64_t checked_until_us;   /* its file is assumed to exist */
 	uint64_t confirmed_until_us; /* jobs may refer to it */
 	uint64_t verified_us;        /* when its content last matched its id; 0 if unknown */
-	uint64_t handed_over_us;     /* see hand_over.c; 0 if it was not */
 	bool is_replicated;          /* it was confirmed by a scheduler that is not leaving */
 	bool is_suspect;             /* it is hashed again before its next use */
 	/* A pack whose CRC matches, but not its hashes. Its owner can make one at will, so it is kept
@@ -55,6 +54,8 @@ struct blob_table {
 void blob_table_init(struct blob_table *table, uint64_t quota, const struct disk_reader *disk,
 		     uint64_t now_us);
 void blob_table_fini(struct blob_table *table);
+/* What stands for the blob in an id_map. */
+struct id blob_table_key(const struct blob_id *id);
 /* The result is valid until the table changes. */
 struct blob *blob_table_find(const struct blob_table *table, const struct blob_id *id);
 /* Record a file that exists. Does nothing if it is known. */

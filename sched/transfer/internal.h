@@ -33,8 +33,9 @@ struct peer_round {
 struct scan {
 	struct buffer cursor; /* the last key visited */
 	bool running;
-	bool waiting; /* for a fetch */
-	bool stale;   /* the last scan is out of date */
+	bool waiting;                             /* for a fetch */
+	bool stale;                               /* the last scan is out of date */
+	bool is_next_awaited, is_current_awaited; /* see scan_await() */
 	uint64_t started_us, next_us;
 	uint64_t complete_us; /* the marks cover every record from before this time */
 };
@@ -56,6 +57,7 @@ struct transfer {
 	bool turn_again;  /* a task has ended, which its callers have yet to see */
 	uint64_t version; /* changes with every step and turn */
 	struct scan scan;
+	struct ledger *ledger;
 	/* For transfer_want_input(): a blob that no scheduler has, and the message about it. */
 	struct blob_id lost_blob;
 	char lost_error[80];
@@ -307,6 +309,7 @@ struct other_holders {
 struct other_holders replicas_count_others(struct transfer *t, const struct blob_id *id);
 /* Forget what other schedulers have answered, because they may have failed or begun to leave. */
 void replicas_forget(struct transfer *t, const struct blob_id *id);
+void replicas_forget_all(struct transfer *t);
 /* Answer when the blob is here, and with `replicated` also elsewhere. */
 void replicas_poll(struct transfer *t, const struct caller *caller, const struct blob_request *args,
 		   bool replicated);
@@ -335,7 +338,29 @@ void scan_turn(struct transfer *t);
 bool scan_has_seen(const struct transfer *t, uint64_t time_us);
 /* Shorten the pause before the next scan, because a refusal waits for it. */
 void scan_soon(struct transfer *t);
+/* Begin another scan without a pause. It is awaited until it has ended. */
+void scan_await(struct transfer *t);
+bool scan_is_awaited(const struct transfer *t);
 uint64_t scan_deadline_us(const struct transfer *t);
+
+/* --- ledger.c: the holders of pinned blobs --- */
+void ledger_open(struct transfer *t);
+void ledger_close(struct transfer *t);
+/* The scan has visited a blob of the record with this key. */
+void ledger_enter(struct transfer *t, struct bytes key, const struct blob_id *id,
+		  enum blob_need need);
+void ledger_finish_scan(struct transfer *t);
+/* Whether it may be empty only because this node has just joined. */
+bool ledger_awaits_state(const struct transfer *t);
+/* The director has changed, or the state has been replaced. */
+void ledger_handle_change(struct transfer *t);
+/* Call after schedulers_handle_member(). */
+void ledger_handle_member(struct transfer *t, const struct notification *notification);
+/* Scan the state, and ask every scheduler again. */
+void ledger_recount(struct transfer *t);
+void ledger_step(struct transfer *t, const struct event *event);
+void ledger_turn(struct transfer *t);
+uint64_t ledger_deadline_us(const struct transfer *t);
 
 /* --- result_call.c: requests for chunks --- */
 /* Ask the worker for a chunk, through `to`, without marking the results as fetched. */

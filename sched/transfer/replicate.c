@@ -134,6 +134,16 @@ void replicas_forget(struct transfer *t, const struct blob_id *id)
 		*copy = t->copies[--t->copy_count];
 }
 
+void replicas_forget_all(struct transfer *t)
+{
+	for (uint32_t i = 0; i < t->table.count; i++) {
+		t->table.blobs[i].confirmed_until_us = 0;
+		t->table.blobs[i].is_replicated = false;
+	}
+	t->copy_count = 0;
+	t->turn_again = true; /* the callers ask again */
+}
+
 static struct blob_status decode_answer(struct bytes frame)
 {
 	struct rpc_response response;

@@ -1,7 +1,7 @@
 /* Scans a scheduler's copy of the replicated state. Blobs in use are marked, and missing ones are
  * fetched, one at a time. A job that appears behind the cursor is covered by the grace period. */
 #include "core/base/bytes_ops.h"
-#include "sched/transfer/internal.h"
+#include "sched/transfer/ledger.h"
 
 /* Returns false while the blob is being fetched. */
 static bool visit_blob(struct transfer *t, const struct blob_id *id, enum blob_need need)
@@ -23,6 +23,15 @@ static bool visit_blob(struct transfer *t, const struct blob_id *id, enum blob_n
 	return true;
 }
 
+static bool visit_and_enter(struct transfer *t, struct bytes key, const struct blob_id *id,
+			    enum blob_need need)
+{
+	const bool is_done = visit_blob(t, id, need);
+
+	ledger_enter(t, key, id, need);
+	return is_done;
+}
+
 static void finish_scan(struct transfer *t)
 {
 	for (uint32_t i = 0; i < t->table.count; i++) {
@@ -38,8 +47,10 @@ static void finish_scan(struct transfer *t)
 	buffer_clear(&t->scan.cursor);
 	t->scan.running = false;
 	t->scan.complete_us = t->scan.started_us;
-	t->scan.next_us =
-		t->now_us + SCAN_PAUSE_US + kv_count(t->config.map) * SCAN_PAUSE_PER_RECORD_US;
+	t->scan.is_current_awaited = false;
+	ledger_finish_scan(t);
+	t->scan.next_us = t->now_us + (ledger_awaits_state(t) ? 0 : SCAN_PAUSE_US) +
+			  kv_count(t->config.map) * SCAN_PAUSE_PER_RECORD_US;
 }
 
 /* Returns false if the scan has ended or has to wait. */
@@ -54,9 +65,9 @@ static bool visit_next(struct transfer *t)
 	}
 	const enum blob_need need = references_in_record(key, record, &files);
 
-	t->scan.waiting = !visit_blob(t, &files.upload, need) ||
-			  !visit_blob(t, &files.input, need) ||
-			  !visit_blob(t, &files.checkpoint.blob, need);
+	t->scan.waiting = !visit_and_enter(t, key, &files.upload, need) ||
+			  !visit_and_enter(t, key, &files.input, need) ||
+			  !visit_and_enter(t, key, &files.checkpoint.blob, need);
 	if (t->scan.waiting)
 		return false;
 	buffer_clear(&t->scan.cursor);
@@ -82,9 +93,12 @@ static void visit_pending_record(void *transfer, struct bytes key, struct bytes 
 
 	if (references_in_record(key, record, &files) != NEED_ACTIVE)
 		return;
-	parts_for_each(transfer, &files.upload, scan_mark_admitted, transfer);
-	parts_for_each(transfer, &files.input, scan_mark_admitted, transfer);
-	parts_for_each(transfer, &files.checkpoint.blob, scan_mark_admitted, transfer);
+	const struct blob_id *const ids[] = {&files.upload, &files.input, &files.checkpoint.blob};
+
+	for (size_t i = 0; i < sizeof(ids) / sizeof(*ids); i++) {
+		parts_for_each(transfer, ids[i], scan_mark_admitted, transfer);
+		ledger_enter(transfer, key, ids[i], NEED_ACTIVE);
+	}
 }
 
 void scan_turn(struct transfer *t)
@@ -94,6 +108,8 @@ void scan_turn(struct transfer *t)
 	if (!scan->running && scan_deadline_us(t) <= t->now_us) {
 		scan->running = true;
 		scan->stale = false;
+		scan->is_current_awaited = scan->is_next_awaited;
+		scan->is_next_awaited = false;
 		scan->started_us = t->now_us;
 		if (t->config.for_each_pending_record)
 			t->config.for_each_pending_record(t->config.context, visit_pending_record,
@@ -110,6 +126,16 @@ void scan_soon(struct transfer *t)
 	t->scan.next_us = min_u64(t->scan.next_us, t->scan.started_us + RETRY_US);
 }
 
+void scan_await(struct transfer *t)
+{
+	t->scan.is_next_awaited = true;
+}
+
+bool scan_is_awaited(const struct transfer *t)
+{
+	return t->scan.is_next_awaited || t->scan.is_current_awaited;
+}
+
 bool scan_has_seen(const struct transfer *t, uint64_t time_us)
 {
 	const bool is_idle = !t->scan.running && scan_deadline_us(t) == UINT64_MAX;
@@ -121,7 +147,11 @@ uint64_t scan_deadline_us(const struct transfer *t)
 {
 	if (t->scan.running)
 		return t->scan.waiting ? UINT64_MAX : t->now_us;
-	if (!t->config.map || !t->scan.stale || (t->table.count == 0 && !schedulers_any_live(t)))
+	if (t->config.map && t->scan.is_next_awaited)
+		return t->now_us;
+	if (!t->config.map || !t->scan.stale)
+		return UINT64_MAX;
+	if (t->table.count == 0 && t->ledger->count == 0 && !schedulers_any_live(t))
 		return UINT64_MAX;
 	return t->scan.next_us;
 }

@@ -25,6 +25,8 @@ struct transfer *transfer_open(const struct transfer_config *config, const struc
 	buffer_init(&t->scan.cursor, BATCH_MAX);
 	blob_table_init(&t->table, config->quota ? config->quota : BLOB_SIZE_MAX, disk, now_us);
 	cache_load(t, disk);
+	ledger_open(t);
+	ledger_handle_change(t);
 	return t;
 }
 
@@ -43,6 +45,7 @@ void transfer_close(struct transfer *t)
 	tracker_fini(t);
 	verify_fini(t);
 	part_lists_fini(t);
+	ledger_close(t);
 	blob_table_fini(&t->table);
 	buffer_fini(&t->scan.cursor);
 	free(t->schedulers);
@@ -59,11 +62,6 @@ bool transfer_has_blob(struct transfer *t, const struct blob_id *id)
 	return blob_table_find(&t->table, id) != NULL;
 }
 
-bool transfer_has_any_blob(const struct transfer *t)
-{
-	return t->table.count > 0;
-}
-
 void transfer_step(struct transfer *t, const struct event *event, struct outbox *outbox)
 {
 	begin_call(t, event->now_us, outbox);
@@ -73,13 +71,17 @@ void transfer_step(struct transfer *t, const struct event *event, struct outbox 
 
 		if (kind == NOTIFY_MEMBER) {
 			schedulers_handle_member(t, &event->notification);
+			ledger_handle_member(t, &event->notification);
 		} else if (kind == NOTIFY_APPLIED || kind == NOTIFY_RESTORED) {
 			t->scan.stale = true;
 			t->scan.waiting = false; /* the record at the cursor may have changed */
+			if (kind == NOTIFY_RESTORED)
+				ledger_handle_change(t);
 		} else if (kind == NOTIFY_LEADER) {
 			t->leader_since_us = id_is_none(event->notification.leader.node_id)
 						     ? UINT64_MAX
 						     : t->now_us;
+			ledger_handle_change(t);
 		}
 	} else if (event->kind == EVENT_READ) {
 		blob_reads_complete(t, event);
@@ -96,6 +98,7 @@ void transfer_step(struct transfer *t, const struct event *event, struct outbox 
 	shared_fetches_step(t, event);
 	tracker_step(t, event);
 	replicas_step(t, event);
+	ledger_step(t, event);
 	result_pulls_step(t, event);
 	result_reads_step(t, event);
 	input_bundles_step(t, event);
@@ -126,6 +129,7 @@ void transfer_turn(struct transfer *t, uint64_t now_us, struct outbox *outbox)
 	result_reads_turn(t);
 	input_bundles_turn(t);
 	scan_turn(t);
+	ledger_turn(t);
 	blob_fetches_turn(t);
 	shared_fetches_turn(t);
 	tracker_turn(t);
@@ -153,6 +157,7 @@ uint64_t transfer_deadline_us(const struct transfer *t)
 	due_us = min_u64(due_us, shared_fetches_deadline_us(t));
 	due_us = min_u64(due_us, tracker_deadline_us(t));
 	due_us = min_u64(due_us, replicas_deadline_us(t));
+	due_us = min_u64(due_us, ledger_deadline_us(t));
 	due_us = min_u64(due_us, verify_deadline_us(t));
 	due_us = min_u64(due_us, result_pulls_deadline_us(t));
 	due_us = min_u64(due_us, result_reads_deadline_us(t));
@@ -240,6 +245,17 @@ void transfer_suspect_input(struct transfer *t, const struct job_files *files)
 	t->version++;
 }
 
+/* A director that is leaving may have counted its files already. */
+static struct replica_state want_for_admission(struct transfer *t, const struct blob_id *id)
+{
+	const struct replica_state replica = replicas_want(t, id);
+	const struct blob *blob = blob_table_find(&t->table, id);
+
+	if (replica.state == BLOB_READY && self_is_leaving(t) && blob && !blob->is_replicated)
+		return (struct replica_state){.state = BLOB_PENDING};
+	return replica;
+}
+
 static bool refuse_unless_stored(struct transfer *t, const struct caller *caller,
 				 const struct rpc_request *request)
 {
@@ -257,7 +273,7 @@ static bool refuse_unless_stored(struct transfer *t, const struct caller *caller
 				      t->outbox);
 			return true;
 		}
-		const struct replica_state replica = replicas_want(t, ids[i]);
+		const struct replica_state replica = want_for_admission(t, ids[i]);
 
 		if (worse(worst.state, replica.state) == replica.state)
 			worst = replica;

@@ -15,6 +15,7 @@
 #include "sched/api/files.h"
 #include "sched/api/part_sources.h"
 #include "sched/api/problem.h"
+#include "sched/api/sole_files.h"
 #include "sched/proto/files/part_order.h"
 #include "sched/proto/messages/output_protocol.h"
 #include "sched/state/kv.h"
@@ -71,13 +72,30 @@ const char *transfer_lost_input(struct transfer *t);
 /* Likewise: how far the upload has come, if nothing else is missing. */
 struct part_progress transfer_input_progress(const struct transfer *t);
 
-/* On a scheduler that `is_leaving` since `since_us`: have others store its files. Call before every
- * turn. Returns true once none depends on this node. */
-bool transfer_hand_over(struct transfer *t, uint64_t since_us, uint64_t now_us,
-			struct outbox *outbox);
+/* --- The ledger (ledger.h), on a scheduler --- */
+
+/* Visit the pinned files that no other scheduler which stays is known to have. Returns false if there
+ * may be more, because a scan is awaited. */
+bool transfer_find_sole_files(struct transfer *t, const struct sole_file_search *search,
+			      uint64_t now_us);
+/* The same for this node, which `is_leaving` since `withdrawn_us`, as far as its own state tells. The
+ * inputs of failed jobs can keep it pending too. */
+enum own_files { OWN_FILES_SAFE, OWN_FILES_PENDING, OWN_FILES_SOLE };
+enum own_files transfer_check_own_files(struct transfer *t, uint64_t withdrawn_us, uint64_t now_us);
+bool transfer_may_hold_pinned_files(const struct transfer *t);
+/* Whether the blob is pinned, and no running scheduler has it. */
+bool transfer_is_unavailable(const struct transfer *t, const struct blob_id *id);
+
+struct file_tolerance {
+	uint32_t
+		failures; /* of schedulers, without the loss of a pinned file; UINT32_MAX for any */
+	uint32_t single_count; /* the files that survive none, as far as they are known */
+};
+struct file_tolerance transfer_file_tolerance(const struct transfer *t);
+/* For the director. */
+void transfer_list_ledger_problems(const struct transfer *t, struct problem_list *list);
 
 bool transfer_has_blob(struct transfer *t, const struct blob_id *id);
-bool transfer_has_any_blob(const struct transfer *t);
 /* For a scheduler. */
 void transfer_list_problems(const struct transfer *t, struct problem_list *list);
 

@@ -12,6 +12,7 @@
  * sim --uploads         the input of jobs, with crashes, lost copies and a small quota
  * sim --sharing N       N workers pass an upload on over limited links; with --faults, also bad ones
  * sim --results         copies of result files and their dependents, with lost nodes
+ * sim --leaves          machines leave or are removed, and no needed file goes with them
  * sim --retention       how long results are kept, compared with a model of the rule
  * sim --checkpoints     checkpoints, and the results of drained workers, with crashes
  * sim --cuts            every single cut link among three schedulers and two workers, and blocked UDP
@@ -34,6 +35,7 @@
 #include "test/sim/database.h"
 #include "test/sim/health.h"
 #include "test/sim/keys.h"
+#include "test/sim/leaves.h"
 #include "test/sim/mix.h"
 #include "test/sim/owners.h"
 #include "test/sim/replace.h"
@@ -52,6 +54,7 @@ struct wish {
 	bool mix, scramble;
 	bool keys;
 	bool uploads;
+	bool leaves;
 	bool results;
 	bool retention;
 	bool checkpoints;
@@ -354,7 +357,7 @@ static int calendars(const struct wish *w, uint32_t entries)
 static int mixed_seeds(const struct wish *w)
 {
 	if (w->store || w->secure || w->gangs || w->picky || w->owners || w->uploads ||
-	    w->results || w->retention || w->checkpoints || w->clocks || w->refusals ||
+	    w->results || w->leaves || w->retention || w->checkpoints || w->clocks || w->refusals ||
 	    w->restarts || w->shortages) {
 		fprintf(stderr, "sim: with --mix, the seed chooses the features and the store\n");
 		return 64;
@@ -411,6 +414,8 @@ int main(int argc, char **argv)
 			w.uploads = true;
 		else if (!strcmp(word, "--results"))
 			w.results = true;
+		else if (!strcmp(word, "--leaves"))
+			w.leaves = true;
 		else if (!strcmp(word, "--retention"))
 			w.retention = true;
 		else if (!strcmp(word, "--checkpoints"))
@@ -502,6 +507,8 @@ int main(int argc, char **argv)
 		return sharing(&w, sharers);
 	if (w.results)
 		return each_seed(&w, results_run);
+	if (w.leaves)
+		return each_seed(&w, leaves_run);
 	if (w.retention)
 		return !retention_run(w.seed, w.seeds, w.store, w.loud);
 	if (w.checkpoints)

@@ -19,6 +19,7 @@
 #include "sched/director/control/queue/plan_request.h"
 #include "sched/director/control/queue/wait_reason.h"
 #include "sched/director/control/reply.h"
+#include "sched/director/control/results/holders.h"
 #include "sched/director/control/workers/announce.h"
 #include "sched/director/model/attempt_state.h"
 #include "sched/director/placement/forecast.h"
@@ -382,6 +383,12 @@ static void describe_job(struct director *d, const struct job_entry *entry, cons
 		snprintf(out, size, "it is %s on %s, attempt %" PRIu32 "; %s",
 			 job_state_name(job->state), worker_entry_name(entry->worker, name),
 			 job->attempt, unreachable);
+	else if (entry->worker && entry->started_us == 0 && holders_lack_input(d, job))
+		snprintf(
+			out, size,
+			"it cannot start on %s: no running scheduler has its upload or checkpoint. "
+			"Start the schedulers that are down, or submit it again",
+			worker_entry_name(entry->worker, name));
 	else if (entry->worker)
 		snprintf(out, size, "it is %s on %s, attempt %" PRIu32 "%s",
 			 job->preempted && job->state == JOB_ABORTING ? "being preempted"

@@ -12,9 +12,8 @@
 #include "sched/director/control/arrays/ungathered.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/reply.h"
-#include "sched/director/control/results/result_copies.h"
+#include "sched/director/control/results/holders.h"
 #include "sched/director/control/results/result_moves.h"
-#include "sched/director/control/results/sole_copies.h"
 #include "sched/director/control/role/standbys.h"
 #include "sched/director/control/workers/announce.h"
 #include "sched/director/control/workers/drains.h"
@@ -392,7 +391,7 @@ static bool change_removed_drain(struct director *d, const struct worker_admin_r
 
 /* The result borrows from `found`. */
 static struct held_results describe_copies(const struct worker_entry *node,
-					   const struct sole_copies *found)
+					   const struct sole_files *found)
 {
 	struct held_results results = {.worker = node->id,
 				       .jobs = buffer_bytes(&found->jobs),
@@ -400,6 +399,7 @@ static struct held_results describe_copies(const struct worker_entry *node,
 				       .move_states = buffer_bytes(&found->states)};
 
 	worker_entry_name(node, results.name);
+	memcpy(results.definitions, found->definitions, sizeof(results.definitions));
 	return results;
 }
 
@@ -409,16 +409,20 @@ static void format_loss(const struct held_results *results, bool powered_off,
 	const size_t count = held_results_count(results);
 
 	snprintf(text, RPC_ERROR_MAX,
-		 "cannot remove %.64s: it has the only copy of %zu job result(s). Start it and run "
+		 "cannot remove %.64s: it has the only copy of %zu %s. Start it and run "
 		 "`witan node leave` there, or force the removal to give them up (--force). "
 		 "%sThe jobs:",
 		 results->name, count,
+		 held_results_have_inputs(results) ? "needed file(s)" : "job result(s)",
 		 powered_off ? "If it had running jobs, they count as lost now, and may restart "
 			       "elsewhere. "
 			     : "");
 	for (size_t i = 0; i < count && i < NAMED_JOBS_MAX; i++)
-		snprintf(text + strlen(text), RPC_ERROR_MAX - strlen(text), " %s",
-			 id_text(held_results_job(results, i)).s);
+		if (!id_is_none(held_results_job(results, i)))
+			text_append(text, RPC_ERROR_MAX, " %s",
+				    id_text(held_results_job(results, i)).s);
+	if (results->definitions[0] != '\0')
+		text_append(text, RPC_ERROR_MAX, " those of %s", results->definitions);
 	if (count > NAMED_JOBS_MAX)
 		snprintf(text + strlen(text), RPC_ERROR_MAX - strlen(text), " and %zu more",
 			 count - NAMED_JOBS_MAX);
@@ -438,12 +442,12 @@ static void give_up_jobs(struct director *d, struct worker_entry *node,
 	mark_powered_off(d, node);
 }
 
-/* Returns false, without a response, if no promised result would be lost with the node. The refusal
- * protects only the results, so `powered_off` still ends the wait for its jobs. */
+/* Returns false, without a response, if no needed file would be lost with the node. The refusal
+ * protects only the files, so `powered_off` still ends the wait for its jobs. */
 static bool refuse_loss(struct director *d, struct worker_entry *node, bool powered_off,
 			const struct reply_target *reply)
 {
-	struct sole_copies found = sole_copies_find(d, node);
+	struct sole_files found = holders_find(d, node, HOLDERS_REMOVAL);
 	const struct held_results results = describe_copies(node, &found);
 	const bool refuses = held_results_count(&results) > 0;
 	char text[RPC_ERROR_MAX];
@@ -452,13 +456,13 @@ static bool refuse_loss(struct director *d, struct worker_entry *node, bool powe
 		give_up_jobs(d, node, reply);
 	if (held_results_are_pending(&results)) {
 		reply_refuse(d, reply, EXIT_NO_DIRECTOR,
-			     "the director is checking which schedulers have copies of results; "
+			     "the director is checking which schedulers have copies of files; "
 			     "try again");
 	} else if (refuses) {
 		format_loss(&results, powered_off, text);
 		reply_conflict(d, reply, text);
 	}
-	sole_copies_fini(&found);
+	sole_files_fini(&found);
 	return refuses;
 }
 
@@ -505,26 +509,25 @@ void rpc_handle_worker_admin(struct director *d, const struct rpc_request *reque
 		stage_action(d, worker, &args, reply);
 }
 
-/* An audit that begins after the node's round no longer counts it as a holder. */
-static struct sole_copies find_for_leave(struct director *d, struct worker_entry *node,
-					 uint64_t round)
+static struct sole_files find_for_leave(struct director *d, struct worker_entry *node,
+					uint64_t round)
 {
-	if (node->leave_round != round) {
-		node->leave_round = round;
-		result_copies_audit_soon(d);
-	}
-	return sole_copies_find_for_leave(d, node);
+	const bool is_new = node->leave_round != round;
+
+	node->leave_round = round;
+	return holders_find(d, node, is_new ? HOLDERS_NEW_LEAVE : HOLDERS_LEAVE);
 }
 
-static struct sole_copies find_for_caller(struct director *d, struct worker_entry *node,
-					  const struct worker_admin_request *args,
-					  const struct principal *caller)
+static struct sole_files find_for_caller(struct director *d, struct worker_entry *node,
+					 const struct worker_admin_request *args,
+					 const struct principal *caller)
 {
 	if (caller->role == ACCESS_OPERATOR)
-		return sole_copies_find_of_owner(d, node, caller);
+		return holders_find_of_owner(d, node, caller);
 	if (args->action == WORKER_ACTION_LEAVE)
 		return find_for_leave(d, node, args->leave_round);
-	return sole_copies_find(d, node);
+	return holders_find(d, node,
+			    args->action == WORKER_ACTION_REMOVE ? HOLDERS_REMOVAL : HOLDERS_DRAIN);
 }
 
 void rpc_handle_worker_results(struct director *d, const struct rpc_request *request,
@@ -538,20 +541,20 @@ void rpc_handle_worker_results(struct director *d, const struct rpc_request *req
 
 	if (!worker)
 		return;
-	struct sole_copies found = find_for_caller(d, worker, &args, &reply->caller);
+	struct sole_files found = find_for_caller(d, worker, &args, &reply->caller);
 	struct held_results results = describe_copies(worker, &found);
 	struct id sweeps[UNGATHERED_LISTED_MAX];
 
 	if (args.action == WORKER_ACTION_QUERY)
 		results.ungathered =
 			bytes_of(sweeps, ungathered_list(d, worker->id, sweeps) * sizeof(*sweeps));
-	/* A leave waits for as long as it hears that an audit is pending. */
+	/* A leave waits for as long as it hears that a count is pending. */
 	if (args.action == WORKER_ACTION_LEAVE && held_results_are_pending(&results) &&
 	    !result_moves_can_commit(d))
 		reply_refuse(d, reply, EXIT_NO_DIRECTOR, ERROR_NO_DIRECTOR);
 	else
 		reply_body(reply, ENCODE_BODY(d, held_results_encode, &results), d->outbox);
-	sole_copies_fini(&found);
+	sole_files_fini(&found);
 }
 
 void rpc_workers_committed(struct director *d, const struct commit_action *action)

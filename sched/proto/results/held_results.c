@@ -26,6 +26,15 @@ bool held_results_are_pending(const struct held_results *results)
 	return states.len > 0 && memchr(states.data, MOVE_PENDING, states.len);
 }
 
+bool held_results_have_inputs(const struct held_results *results)
+{
+	for (size_t i = 0; i < held_results_count(results); i++)
+		if (id_is_none(held_results_job(results, i)) ||
+		    held_results_state(results, i) == MOVE_SOLE_INPUT)
+			return true;
+	return false;
+}
+
 static bool is_moving(const void *message)
 {
 	return ((const struct held_results *)message)->is_moving;
@@ -41,7 +50,8 @@ CODEC(held_results,
       FIELDS_IF_SET(FIELD_ENUM(leave, LEAVE_STATE_COUNT)),
       FIELDS_IF_SET(FIELD_BOOL(runs_hooks)),
       FIELDS_IF_SET(FIELD_U32(unlisted)),
-      FIELDS_IF_SET(FIELD_BIN(ungathered, FRAME_MAX)));
+      FIELDS_IF_SET(FIELD_BIN(ungathered, FRAME_MAX)),
+      FIELDS_IF_SET(FIELD_STR(definitions)));
 
 CODEC(held_results_request,
       FIELD_BOOL(release),

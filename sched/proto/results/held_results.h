@@ -8,6 +8,8 @@
 #include "core/base/pack.h"
 #include "sched/proto/results/result_room.h"
 
+#define HELD_DEFINITIONS_TEXT_MAX 160u
+
 /* Wire format. */
 enum leave_state {
 	LEAVE_STATE_NONE, /* it was not asked for */
@@ -31,6 +33,9 @@ struct held_results {
 	uint32_t unlisted; /* the results for which `jobs` has no room */
 	/* From the director, for a query: the ids of sweeps whose ungathered output is on the worker. */
 	struct bytes ungathered;
+	/* For users: the services and calendar entries whose uploads are among the files. In `jobs`,
+	 * id_none stands for each, and for files that the director has yet to count. */
+	char definitions[HELD_DEFINITIONS_TEXT_MAX];
 };
 
 static inline size_t held_results_count(const struct held_results *results)
@@ -48,6 +53,8 @@ struct id held_results_job(const struct held_results *results, size_t index);
 uint32_t held_results_state(const struct held_results *results, size_t index);
 /* Whether a move is under way. */
 bool held_results_are_pending(const struct held_results *results);
+/* Whether some of the files are no results. */
+bool held_results_have_inputs(const struct held_results *results);
 MUST_USE enum err held_results_encode(const struct held_results *results, struct buffer *out);
 MUST_USE enum err held_results_decode(struct bytes body, struct held_results *out);
 

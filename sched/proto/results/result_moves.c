@@ -29,6 +29,7 @@ const char *move_state_reason(uint32_t state)
 		[MOVE_OLD_SCHEMA] = "the cluster is not fully upgraded",
 		[MOVE_NOT_BEGUN] = "no running scheduler has a copy",
 		[MOVE_UNREACHABLE] = "no scheduler can read them from the worker",
+		[MOVE_SOLE_INPUT] = "no other scheduler has the upload or checkpoint",
 	};
 
 	return state < MOVE_STATE_COUNT ? reasons[state] : "not moved";

@@ -29,6 +29,7 @@ enum move_state {
 	MOVE_OLD_SCHEMA,
 	MOVE_NOT_BEGUN, /* only in held_results */
 	MOVE_UNREACHABLE,
+	MOVE_SOLE_INPUT, /* only in held_results: not results, but what the job needs to run */
 	MOVE_STATE_COUNT,
 };
 

@@ -7,7 +7,7 @@
 #include "core/base/text.h"
 #include "core/machine/log_event.h"
 #include "sched/director/control/context.h"
-#include "sched/director/control/results/sole_copies.h"
+#include "sched/director/control/results/holders.h"
 #include "sched/director/control/role/wall_clock.h"
 #include "sched/director/control/txn.h"
 #include "sched/director/control/workers/drains.h"
@@ -57,7 +57,7 @@ static void search_for_results(struct director *d, const struct worker_entry *wo
 	if (elapsed_us == 0 || (worker->sole_copy_keep_s > 0 && elapsed_us < pause_us))
 		return;
 	d->worker_expiry->results_searched_us = d->now_us;
-	sole_copies_mark_workers(d);
+	holders_mark_workers(d);
 }
 
 static uint64_t expire(struct director *d, struct worker_entry *worker)

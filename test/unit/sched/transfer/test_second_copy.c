@@ -143,35 +143,6 @@ static void own_copy_alone_is_not_enough(void **state)
 			 BLOB_DISK_FAILED);
 }
 
-static bool hand_over(enum blob_need need, struct blob_status of_holder)
-{
-	arrive_here();
-	blob_table_find(&t->table, &upload)->need = need;
-	t->scan.stale = false;
-	assert_false(transfer_hand_over(t, 1, t->now_us, outbox));
-	confirm_with_answers(of_holder);
-	return transfer_hand_over(t, 1, t->now_us, outbox);
-}
-
-static void hand_over_ends_when_another_scheduler_has_the_blob(void **state)
-{
-	(void)state;
-	assert_true(hand_over(NEED_ACTIVE, (struct blob_status){.state = BLOB_READY}));
-}
-
-static void hand_over_does_not_count_on_a_scheduler_that_is_leaving(void **state)
-{
-	(void)state;
-	assert_false(hand_over(NEED_ACTIVE,
-			       (struct blob_status){.state = BLOB_READY, .is_leaving = true}));
-}
-
-static void hand_over_waits_while_no_scheduler_has_room(void **state)
-{
-	(void)state;
-	assert_false(hand_over(NEED_ACTIVE, (struct blob_status){.state = BLOB_QUOTA_FULL}));
-}
-
 #define transfer_test(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -181,9 +152,6 @@ int main(void)
 		transfer_test(it_also_counts_beside_a_holder_that_is_leaving),
 		transfer_test(own_copy_that_arrives_between_the_answers_counts),
 		transfer_test(own_copy_alone_is_not_enough),
-		transfer_test(hand_over_ends_when_another_scheduler_has_the_blob),
-		transfer_test(hand_over_does_not_count_on_a_scheduler_that_is_leaving),
-		transfer_test(hand_over_waits_while_no_scheduler_has_room),
 	};
 
 	if (sodium_init() < 0)

@@ -1,15 +1,11 @@
-/* Nodes with the only copy of a result: their expiry, and the audit for a scheduler's leave. */
+/* Nodes with the only copy of a result: their expiry. */
 #include "sched/api/files.h"
 #include "sched/api/workers.h"
 #include "sched/director/control/context.h"
-#include "sched/director/control/results/copy_queue.h"
-#include "sched/proto/results/held_results.h"
-#include "sched/proto/results/result_moves.h"
 #include "test/unit/sched/director_talk.h"
 
 #define EXPIRY_US (UINT64_C(100) * SECOND)
 #define KEEP_US   (10 * EXPIRY_US)
-#define SAFE      MOVE_DONE
 
 static enum copy_state next_outcome;
 
@@ -171,105 +167,6 @@ static void copied_result_keeps_no_worker(void **state)
 	assert_false(is_registered(w));
 }
 
-/* --- A scheduler's leave --- */
-
-static void add_scheduler(struct world *w)
-{
-	const struct node_info info = {.id = world_id(0x77), .roles = ROLE_SCHEDULER, .name = "s"};
-
-	world_tell(w, w->leader,
-		   &(struct notification){
-			   .kind = NOTIFY_MEMBER,
-			   .member = {.view = VIEW_ALL, .state = MEMBER_ALIVE, .info = &info}});
-	pass(w, 4 * SECOND);
-}
-
-static bool has_no_blob(void *context, const struct blob_id *id)
-{
-	(void)context;
-	(void)id;
-	return false;
-}
-
-/* The state of the first job that the director lists, or SAFE. */
-static uint32_t check_leave(struct world *w, uint64_t round)
-{
-	const struct worker_admin_request request = {
-		.action = WORKER_ACTION_LEAVE, .node = "s", .leave_round = round};
-	struct buffer body = BUFFER_INIT(FRAME_MAX);
-	const struct heard_answer *answer =
-		answer_of(w, ask(w, RPC_WORKER_RESULTS, 0,
-				 worker_admin_request_encode(&request, &body), &body));
-	const struct bytes response =
-		answer->len > 0 ? bytes_of(answer->body, answer->len) : buffer_bytes(&w->large);
-	struct held_results results;
-
-	assert_int_equal(answer->code, EXIT_OK);
-	assert_int_equal(held_results_decode(response, &results), OK);
-	return held_results_count(&results) > 0 ? held_results_state(&results, 0) : SAFE;
-}
-
-static void leave_does_not_rely_on_an_earlier_audit(void **state)
-{
-	struct world *w = *state;
-
-	w->director[0]->config.has_blob = has_no_blob;
-	(void)save_result(w, (struct job_spec){.replicate = true});
-	add_scheduler(w);
-	next_outcome = COPY_SINGLE; /* the other holder is leaving too */
-	assert_int_equal(check_leave(w, 1), MOVE_PENDING);
-	pass(w, 4 * SECOND);
-	assert_int_equal(check_leave(w, 1), MOVE_NO_SCHEDULER);
-}
-
-static void leave_waits_for_the_record_of_a_new_copy(void **state)
-{
-	struct world *w = *state;
-
-	w->director[0]->config.has_blob = has_no_blob;
-	add_scheduler(w);
-	(void)save_result(w, (struct job_spec){.replicate = true});
-	w->store = STORE_SLOW;
-	next_outcome = COPY_SINGLE;
-	run_copies(w, copy_at_once);
-	assert_int_equal(check_leave(w, 1), MOVE_PENDING);
-	world_release(w, STORE_GOOD);
-	pass(w, 4 * SECOND);
-	assert_int_equal(check_leave(w, 1), MOVE_NO_SCHEDULER);
-}
-
-static bool has_finished_copy;
-
-/* Finishes one new copy in each run, and every check of an existing one. */
-static struct copy_outcome copy_slowly(void *context, const struct copy_task *task)
-{
-	if (task->copy.state == COPY_PENDING) {
-		if (has_finished_copy)
-			return (struct copy_outcome){.state = COPY_PENDING};
-		has_finished_copy = true;
-	}
-	return copy_at_once(context, task);
-}
-
-static void backlog_of_new_copies_does_not_delay_a_leave(void **state)
-{
-	struct world *w = *state;
-	uint32_t answer = MOVE_PENDING;
-
-	for (int i = 0; i < 20; i++)
-		(void)save_result(w, (struct job_spec){.replicate = true});
-	add_scheduler(w);
-	for (uint32_t i = 0; i < 2 * COPY_TASKS_MAX; i++)
-		(void)save_result(w, (struct job_spec){.replicate = true});
-	for (int i = 0; i < 200 && answer == MOVE_PENDING; i++) {
-		(void)save_result(w, (struct job_spec){.replicate = true});
-		has_finished_copy = false;
-		run_copies(w, copy_slowly);
-		answer = check_leave(w, 1);
-	}
-	assert_int_equal(answer, SAFE);
-}
-
 #define TEST(name) cmocka_unit_test_setup_teardown(name, open_world, close_world)
 
 int main(void)
@@ -280,9 +177,6 @@ int main(void)
 		TEST(earlier_step_keeps_its_worker),
 		TEST(worker_expires_once_its_results_are_deleted),
 		TEST(copied_result_keeps_no_worker),
-		TEST(leave_does_not_rely_on_an_earlier_audit),
-		TEST(leave_waits_for_the_record_of_a_new_copy),
-		TEST(backlog_of_new_copies_does_not_delay_a_leave),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

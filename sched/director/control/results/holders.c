@@ -1,0 +1,293 @@
+/* Joins the records of jobs and copies with the schedulers' ledger. */
+#include "sched/director/control/results/holders.h"
+
+#include "core/base/text.h"
+#include "sched/api/sole_files.h"
+#include "sched/auth/owner.h"
+#include "sched/director/control/context.h"
+#include "sched/director/control/results/checkpoints.h"
+#include "sched/director/control/results/result_originals.h"
+#include "sched/director/control/results/result_retention.h"
+#include "sched/director/control/role/standbys.h"
+#include "sched/director/control/txn.h"
+#include "sched/job/arrays/row_files.h"
+#include "sched/job/records/result_sources.h"
+#include "sched/proto/results/result_moves.h"
+
+struct search {
+	const struct director *d;
+	const struct worker_entry *node;
+	const struct principal *owner; /* NULL unless it is a search for that owner's quota */
+	bool wants_inputs;
+	struct id_map listed; /* the jobs in `found` */
+	struct sole_files found;
+};
+
+static struct search begin_search(const struct director *d, const struct worker_entry *node)
+{
+	struct search search = {.d = d,
+				.node = node,
+				.found = {.jobs = BUFFER_INIT(PROMISED_MAX * sizeof(struct id)),
+					  .states = BUFFER_INIT(PROMISED_MAX)}};
+
+	id_map_init(&search.listed, PROMISED_MAX);
+	return search;
+}
+
+static struct sole_files end_search(struct search *search)
+{
+	id_map_fini(&search->listed);
+	return search->found;
+}
+
+static void add_job(struct search *search, struct id job, enum move_state state)
+{
+	const uint8_t byte = (uint8_t)state;
+
+	if (state == MOVE_DONE || search->found.states.len == PROMISED_MAX)
+		return;
+	if (!id_is_none(job) && id_map_add(&search->listed, job, 0) == ERR_EXISTS)
+		return;
+	must_ok(buffer_append(&search->found.jobs, bytes_of(&job, sizeof(job))));
+	must_ok(buffer_append(&search->found.states, bytes_of(&byte, 1)));
+}
+
+/* --- The worker's own files --- */
+
+static bool is_lost(const struct result_source *source, const struct result_copy *copy)
+{
+	return source->was_lost || copy->state == COPY_LOST || copy->state == COPY_DAMAGED;
+}
+
+static bool is_stored(const struct result_copy *copy)
+{
+	return copy->needed && copy_state_is_stored(copy->state);
+}
+
+static bool is_only_on_worker(const struct search *search, const struct job_entry *entry,
+			      const struct result_source *source)
+{
+	struct result_copy copy = {.state = COPY_PENDING};
+
+	(void)result_copy_find(search->d->map, source->attempt, &copy);
+	if (!id_equal(source->worker, search->node->id) || is_lost(source, &copy))
+		return false;
+	return search->owner ? !original_is_replaced(search->d, entry, source->attempt)
+			     : !is_stored(&copy);
+}
+
+/* id_none unless the job's checkpoint is only on a worker. */
+static struct id find_checkpoint(const struct director *d, const struct job_entry *entry)
+{
+	struct job job;
+
+	if (!checkpoints_await_room(d, entry) || txn_read_job(d, entry, &job) != OK)
+		return id_none;
+	return checkpoint_holder(&job);
+}
+
+static bool has_promised_results(const struct director *d, const struct job_entry *entry)
+{
+	struct job job;
+
+	if (entry->ended)
+		return file_is_needed(d, entry, FILE_RESULTS) ||
+		       file_is_needed(d, entry, FILE_UNPACKED);
+	return entry->has_checkpoint && entry->attempt > 0 && txn_read_job(d, entry, &job) == OK &&
+	       result_sources_await_attempt(&job);
+}
+
+static enum move_state state_of_job(const struct search *search, const struct job_entry *entry)
+{
+	struct result_source sources[STEPS_MAX];
+	struct job job;
+
+	if (!search->owner && id_equal(find_checkpoint(search->d, entry), search->node->id))
+		return MOVE_NO_QUOTA;
+	if (!has_promised_results(search->d, entry) || txn_read_job(search->d, entry, &job) != OK ||
+	    job_is_array(&job))
+		return MOVE_DONE;
+	if (search->owner &&
+	    (!entry->ended || !owner_allows_job(search->d->map, &job, search->owner)))
+		return MOVE_DONE;
+	for (uint32_t i = result_sources_list(&job, sources); i-- > 0;)
+		if (is_only_on_worker(search, entry, &sources[i]))
+			return MOVE_NOT_BEGUN;
+	return MOVE_DONE;
+}
+
+static void search_worker(struct search *search)
+{
+	const struct job_order *order = &search->d->jobs.order;
+
+	for (uint32_t i = 0; i < order->count && search->found.states.len < PROMISED_MAX; i++) {
+		const struct job_entry *entry = order->slots[i].entry;
+
+		if (entry)
+			add_job(search, entry->id, state_of_job(search, entry));
+	}
+}
+
+/* --- The scheduler's files --- */
+
+/* With `replicate`, a copy stays pinned although its owner has confirmed the results. */
+static bool is_needed(const struct search *search, const struct file_user *user)
+{
+	if (user->kind != STATE_RESULT_COPY)
+		return search->wants_inputs;
+	const struct job_entry *entry = job_index_find(&search->d->jobs, user->job);
+
+	return entry && has_promised_results(search->d, entry);
+}
+
+static void add_sole_file(void *context, const struct file_user *user, bool is_pending)
+{
+	struct search *search = context;
+	char *definitions = search->found.definitions;
+	const enum move_state state =
+		user->kind == STATE_RESULT_COPY ? MOVE_NO_SCHEDULER : MOVE_SOLE_INPUT;
+
+	if (!is_needed(search, user))
+		return;
+	add_job(search, user->job, is_pending ? MOVE_PENDING : state);
+	if (id_is_none(user->job))
+		text_append(definitions, HELD_DEFINITIONS_TEXT_MAX, "%s%s %s",
+			    definitions[0] != '\0' ? ", " : "",
+			    user->kind == STATE_SERVICE ? "service" : "calendar entry", user->name);
+}
+
+static void search_scheduler(struct search *search, bool is_new_leave)
+{
+	const struct director_config *config = &search->d->config;
+	const struct sole_file_search question = {.node = search->node->id,
+						  .is_new_leave = is_new_leave,
+						  .visit = add_sole_file,
+						  .context = search};
+
+	if (!config->find_sole_files || config->find_sole_files(config->context, &question))
+		return;
+	if (search->wants_inputs)
+		add_job(search, id_none, MOVE_PENDING);
+}
+
+struct sole_files holders_find(const struct director *d, const struct worker_entry *node,
+			       enum holders_question question)
+{
+	const bool is_leave = question == HOLDERS_LEAVE || question == HOLDERS_NEW_LEAVE;
+	struct search search = begin_search(d, node);
+
+	search.wants_inputs = question != HOLDERS_DRAIN;
+	if (!is_leave)
+		search_worker(&search);
+	if (is_leave || standbys_is_scheduler(d, node))
+		search_scheduler(&search, question == HOLDERS_NEW_LEAVE);
+	return end_search(&search);
+}
+
+struct sole_files holders_find_of_owner(const struct director *d, const struct worker_entry *node,
+					const struct principal *owner)
+{
+	struct search search = begin_search(d, node);
+
+	search.owner = owner;
+	search_worker(&search);
+	return end_search(&search);
+}
+
+void sole_files_fini(struct sole_files *found)
+{
+	buffer_fini(&found->jobs);
+	buffer_fini(&found->states);
+}
+
+bool holders_lack_input(const struct director *d, const struct job *job)
+{
+	const struct blob_id blobs[] = {row_files_stored_upload(&job->spec),
+					job->spec.exec_options.files.input, job->checkpoint.blob};
+
+	for (size_t i = 0; d->config.is_unavailable && i < sizeof(blobs) / sizeof(*blobs); i++)
+		if (blobs[i].size > 0 && d->config.is_unavailable(d->config.context, &blobs[i]))
+			return true;
+	return false;
+}
+
+/* --- All workers at once --- */
+
+static void mark_worker(struct worker_entry *worker, uint32_t keep_s)
+{
+	if (worker && worker->sole_copy_keep_s < keep_s)
+		worker->sole_copy_keep_s = keep_s;
+}
+
+/* Reads the job's record only if it must. Returns the number of sources. */
+static uint32_t list_sources(const struct director *d, const struct job_entry *entry,
+			     struct result_source out[STEPS_MAX])
+{
+	struct job job;
+
+	if (!results_are_in_last_attempt(entry))
+		return txn_read_job(d, entry, &job) == OK ? result_sources_list(&job, out) : 0;
+	out[0] = (struct result_source){.attempt = job_entry_attempt(entry),
+					.worker = entry->worker_id};
+	return 1;
+}
+
+static void mark_sources(struct director *d, const struct job_entry *entry, uint32_t keep_s)
+{
+	struct result_source sources[STEPS_MAX];
+
+	for (uint32_t i = list_sources(d, entry, sources); i-- > 0;) {
+		struct result_copy copy = {.state = COPY_PENDING};
+
+		(void)result_copy_find(d->map, sources[i].attempt, &copy);
+		if (!is_lost(&sources[i], &copy) && !is_stored(&copy))
+			mark_worker(worker_table_find(&d->workers, sources[i].worker), keep_s);
+	}
+}
+
+static uint32_t keep_s_of(const struct director *d, const struct job_entry *entry)
+{
+	return entry && entry->results_keep_s ? entry->results_keep_s
+					      : (uint32_t)d->config.output_keep_s;
+}
+
+static void mark_absent_scheduler(struct director *d, struct worker_entry *node)
+{
+	struct search search = begin_search(d, node);
+	struct id job;
+
+	search.wants_inputs = true;
+	search_scheduler(&search, false);
+	for (size_t at = 0; at < search.found.jobs.len; at += sizeof(job)) {
+		memcpy(&job, search.found.jobs.data + at, sizeof(job));
+		mark_worker(node, keep_s_of(d, job_index_find(&d->jobs, job)));
+	}
+	struct sole_files found = end_search(&search);
+
+	sole_files_fini(&found);
+}
+
+void holders_mark_workers(struct director *d)
+{
+	for (uint32_t i = 0; i < d->workers.count; i++)
+		d->workers.entries[i]->sole_copy_keep_s = 0;
+	for (uint32_t i = 0; i < d->jobs.order.count; i++) {
+		const struct job_entry *entry = d->jobs.order.slots[i].entry;
+
+		if (!entry)
+			continue;
+		const uint32_t keep_s = keep_s_of(d, entry);
+
+		if (entry->has_checkpoint_holder)
+			mark_worker(worker_table_find(&d->workers, find_checkpoint(d, entry)),
+				    keep_s);
+		if (!job_index_as_array(&d->jobs, entry) && has_promised_results(d, entry))
+			mark_sources(d, entry, keep_s);
+	}
+	for (uint32_t i = 0; i < d->workers.count; i++) {
+		struct worker_entry *node = d->workers.entries[i];
+
+		if (standbys_is_scheduler(d, node) && !worker_entry_is_live(node))
+			mark_absent_scheduler(d, node);
+	}
+}
