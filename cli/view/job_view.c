@@ -196,18 +196,16 @@ static void format_usage(struct view_row row, struct view_text *out)
 		view_add(out, ", ", "%s", phrase_size(memory).s);
 }
 
-/* The director gives every job these two. */
+/* The director gives every job this one. */
 static bool is_default_attribute(struct bytes attribute)
 {
 	static struct config defaults; /* too large for the stack */
-	char output[64], grace[64];
+	char grace[64];
 
 	config_init(&defaults);
-	snprintf(output, sizeof(output), "max_output=%s", text_size(defaults.max_output).s);
 	snprintf(grace, sizeof(grace), "kill_after=%s",
 		 text_duration(defaults.kill_after_s * UINT64_C(1000000)).s);
-	return bytes_equal(attribute, bytes_str(output)) ||
-	       bytes_equal(attribute, bytes_str(grace));
+	return bytes_equal(attribute, bytes_str(grace));
 }
 
 static bool is_shown_elsewhere(struct bytes attribute)

@@ -289,12 +289,12 @@ enum { PLAIN = 0, SHARED = 1, RELOAD = 2, SECRET = 4, PAIRS = 8 };
 	  "Failed and aborted jobs that the director keeps, and as many array elements")           \
 	X(jobs, NUMBER, history_keep_s, "604800", 60, 315360000, PLAIN,                            \
 	  "Time after which the director deletes an ended job, even one with --keep")              \
-	X(jobs, SIZE, max_output, "64MiB", 4096, (1ull << 40), PLAIN,                              \
-	  "Output limit per stream of an attempt; above it, the head and the tail are kept")       \
+	X(jobs, SIZE, max_output, "0", 0, (1ull << 40), PLAIN,                              \
+	  "Output limit per stream, above which the head and the tail are kept; 0: none")       \
 	X(jobs, NUMBER, output_keep_s, "0", 0, 31536000, PLAIN,                                    \
 	  "Time for which results and output stay; 0: results until they are fetched")             \
 	X(jobs, SIZE, spool_max, "0", 0, (1ull << 50), PLAIN,                                      \
-	  "Quota for the output and results of finished jobs; 0: a tenth of the disk") \
+	  "Quota for finished jobs' files, and for running jobs' output; 0: a tenth of the disk") \
 	X(jobs, FLAG, keep_unpacked, "no", 0, 1, PLAIN, \
 	  "Keep result files that could not be packed even when a later job needs their room") \
 	X(jobs, SIZE, files_max, "0", 0, (1ull << 50), PLAIN,                                      \

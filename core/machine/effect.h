@@ -87,6 +87,7 @@ struct spawn_request {
 	const char *stderr_path;
 	const char *cgroup;  /* "" for none */
 	uint64_t max_output; /* bytes per stream, kept as head and tail; 0: no limit */
+	uint64_t spool_max;  /* for the output of all children; 0: no limit */
 	/* CLOCK_BOOTTIME after which the child must not start; UINT64_MAX for no deadline */
 	uint64_t start_deadline_us;
 	bool runs_once;       /* it would not be queued again after a shortage */

@@ -181,6 +181,7 @@ struct event {
 			int32_t status;    /* as from waitpid */
 			uint64_t out_size; /* bytes written to stdout */
 			uint64_t err_size;
+			uint64_t dropped_bytes;  /* of those two, that take no room on the disk */
 			uint64_t cpu_us;         /* user and system time */
 			uint64_t peak_memory;    /* bytes */
 			bool oom_killed;         /* it was killed for the memory that it took */

@@ -360,6 +360,44 @@ static enum job_output_action next_probe(struct job_output *r, uint64_t now_us,
 	return OUTPUT_ATTEMPT_ENDED;
 }
 
+/* A running attempt waits only for a reader that follows it and can still get all of it. Any reader
+ * holds one that has ended. */
+static struct output_hold current_hold(const struct job_output *r)
+{
+	const struct output_selection *selection = r->attempts.selection;
+	const bool wants_all = selection->follow && !selection->tail && selection->since_us == 0 &&
+			       !r->merge.has_gap;
+	struct output_hold hold = {.reader = selection->reader,
+				   .duration_s = selection->hold_s,
+				   .covers_later_attempts = wants_all && !selection->step[0] &&
+							    selection->attempt == 0 &&
+							    !r->attempts.status->is_gang};
+
+	if (selection->reader == 0 || (!selection->follow && output_attempts_is_live(&r->attempts)))
+		return (struct output_hold){0};
+	for (uint32_t i = 0; i < STREAM_COUNT; i++) {
+		const uint64_t position = max_u64(r->merge.printed[i], r->merge.start.offset[i]);
+
+		hold.position[i] =
+			wants_all && r->merge.selected[i] ? position : POSITION_NOT_FOLLOWED;
+	}
+	return hold;
+}
+
+bool job_output_release(const struct job_output *r, struct job_output_request *request)
+{
+	const uint64_t received = r->merge.printed[STREAM_OUT] + r->merge.printed[STREAM_ERR];
+
+	if (id_is_none(r->worker) || (r->state != OUTPUT_READING && received <= OUTPUT_CHUNK_MAX))
+		return false;
+	*request = (struct job_output_request){
+		.method = RPC_OUTPUT,
+		.node = r->worker,
+		.read = {.attempt = r->merge.attempt, .hold = current_hold(r)}};
+	request->read.hold.duration_s = 0;
+	return request->read.hold.reader != 0;
+}
+
 static enum job_output_action next_request(struct job_output *r, uint64_t now_us, uint32_t wait_ms,
 					   struct job_output_request *request)
 {
@@ -375,7 +413,10 @@ static enum job_output_action next_request(struct job_output *r, uint64_t now_us
 	request->node = r->worker;
 	if (!r->attempts.selection->follow)
 		wait_ms = 0;
-	return merge_next_request(&r->merge, wait_ms, &request->read) ? OUTPUT_SEND : OUTPUT_WAIT;
+	if (!merge_next_request(&r->merge, wait_ms, &request->read))
+		return OUTPUT_WAIT;
+	request->read.hold = current_hold(r);
+	return OUTPUT_SEND;
 }
 
 static enum job_output_action next_attempt(struct job_output *r)

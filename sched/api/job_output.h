@@ -98,6 +98,9 @@ bool job_output_handle_response(struct job_output *r, uint64_t now_us,
 /* Whether the response to `request` would be ignored, so that the driver need not wait for it. */
 bool job_output_is_obsolete(const struct job_output *r, const struct job_output_request *request);
 
+/* The request that ends the reader's hold before it lapses. Returns false if it has none. */
+bool job_output_release(const struct job_output *r, struct job_output_request *request);
+
 /* Forget the requests in flight, after a lost connection. */
 void job_output_reset_requests(struct job_output *r);
 /* Read the current attempt again, from `tail_bytes` before its end. It may have just ended. */

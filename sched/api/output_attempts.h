@@ -25,6 +25,8 @@ struct output_selection {
 	uint64_t tail_bytes;           /* with `tail`: this far before its end */
 	uint64_t since_us;             /* skip output before this wall-clock time */
 	struct output_position resume; /* continue here, unless its attempt is 0 */
+	uint64_t reader;               /* with the next: see output_hold.h */
+	uint32_t hold_s;
 };
 
 struct output_attempts {

@@ -133,6 +133,7 @@ static bool emit_up_to(struct output_merge *m, uint32_t stream, uint64_t end, ui
 	if (m->printed[stream] < chunk->offset[stream]) {
 		sink->on_gap(sink->context, stream, chunk->offset[stream] - m->printed[stream]);
 		m->printed[stream] = chunk->offset[stream];
+		m->has_gap = true;
 	}
 	available_end = MIN(available_end, end);
 	if (available_end > m->printed[stream]) {

@@ -15,8 +15,7 @@ struct merge_sink {
 	void *context;
 	/* wall_us is the approximate time of the write, or 0 if unknown. */
 	void (*on_data)(void *context, uint32_t stream, uint64_t wall_us, struct bytes data);
-	/* `bytes` are missing at this position, because the worker removed them to enforce
-	 * max_output. */
+	/* `bytes` are missing at this position, because the worker has dropped them. */
 	void (*on_gap)(void *context, uint32_t stream, uint64_t bytes);
 };
 
@@ -47,7 +46,8 @@ struct output_merge {
 	uint32_t in_flight;
 	bool polling;      /* one of the requests in flight reads the index */
 	bool needs_resync; /* wait for the reads in flight, then restart at `printed` */
-	bool eof;          /* everything has been emitted */
+	bool has_gap;
+	bool eof; /* everything has been emitted */
 };
 
 void merge_init(struct output_merge *m, struct attempt attempt, const struct merge_start *start,

@@ -41,7 +41,6 @@
 #include "sched/job/records/state_key.h"
 
 #define LEASE_MS_DEFAULT             60000u
-#define MAX_OUTPUT_DEFAULT           (64u << 20)
 #define LONG_RUNNING_AFTER_S_DEFAULT 86400u
 
 /* A field whose setting accepts 0 must not get a default here. */
@@ -49,7 +48,6 @@ static struct director_config with_defaults(struct director_config config)
 {
 	config.lease_ms = config.lease_ms ? config.lease_ms : LEASE_MS_DEFAULT;
 	config.kill_after_ms = MIN(config.kill_after_ms, config.lease_ms / 2);
-	config.max_output = config.max_output ? config.max_output : MAX_OUTPUT_DEFAULT;
 	config.jobs_max = config.jobs_max ? config.jobs_max : JOBS_MAX;
 	config.state_max = config.state_max ? config.state_max : STATE_MAX / 10 * 9;
 	config.history_max = config.history_max ? config.history_max : HISTORY_MAX;

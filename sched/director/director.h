@@ -68,7 +68,7 @@ struct director_config {
 
 	/* For jobs that do not set their own. */
 	uint32_t kill_after_ms; /* capped at half a lease */
-	uint64_t max_output;    /* bytes per stream; default 64 MiB */
+	uint64_t max_output;    /* bytes per stream; 0: unlimited */
 
 	/* Submissions are refused beyond these. */
 	bool schedulers_only; /* distributed_execution = no */

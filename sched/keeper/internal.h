@@ -77,6 +77,8 @@ struct keeper {
 	uint32_t lease_ms;
 	/* No slot_deadline_us() is earlier. Whatever can advance a deadline must lower this. */
 	uint64_t next_enforce_us;
+	int32_t held_pid; /* the attempt that `hold` has just arrived for; 0: none */
+	struct output_hold hold;
 	bool any_deadline_moved;
 	bool any_parts_arrived;
 	bool any_newly_stuck;

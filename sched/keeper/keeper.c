@@ -87,6 +87,25 @@ static void handle_follow(struct keeper *k, const struct keeper_message *message
 		send_output_notice(k, slot, outbox);
 }
 
+static void handle_hold(struct keeper *k, const struct keeper_message *message)
+{
+	const struct slot *slot = slot_find(k, message->attempt);
+
+	if (slot == NULL || slot->state == SLOT_ENDED)
+		return;
+	k->held_pid = slot->pid;
+	k->hold = message->hold;
+}
+
+int32_t keeper_take_hold(struct keeper *k, struct output_hold *out)
+{
+	const int32_t pid = k->held_pid;
+
+	*out = k->hold;
+	k->held_pid = 0;
+	return pid;
+}
+
 static void handle_timeout(struct keeper *k, const struct keeper_message *message,
 			   struct outbox *outbox)
 {
@@ -196,6 +215,9 @@ static void handle_message(struct keeper *k, const struct event *event, struct o
 		break;
 	case KEEPER_FOLLOW:
 		handle_follow(k, &message, outbox);
+		break;
+	case KEEPER_HOLD:
+		handle_hold(k, &message);
 		break;
 	case KEEPER_RUNNING:
 	case KEEPER_LIST_END:

@@ -25,6 +25,7 @@
 #include "core/machine/event.h"
 #include "core/machine/outbox.h"
 #include "sched/proto/end_reason.h"
+#include "sched/proto/exec/output_hold.h"
 #include "sched/proto/messages/self_test.h"
 
 /* A killed process needs a while to give back much memory, but not this long. */
@@ -80,6 +81,10 @@ struct moved_deadline {
 /* Take an attempt whose supervisors have to learn of a new timeout. Call it after each step until it
  * returns false, and tell them before the step's messages are sent to the agent. */
 bool keeper_take_moved_deadline(struct keeper *k, struct moved_deadline *out);
+
+/* Take the reader's hold that the last step has received. Returns its attempt's pid, or 0 if there is
+ * none. */
+int32_t keeper_take_hold(struct keeper *k, struct output_hold *out);
 
 /* Pass the first `count` parts to an early start, as in KEEPER_PARTS. Returns false on failure. */
 typedef bool keeper_part_passer(void *context, int32_t pid, uint32_t count);

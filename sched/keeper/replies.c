@@ -71,6 +71,7 @@ void keeper_send_inventory(struct keeper *k, struct outbox *outbox)
 							  .count = keeper_attempt_count(k),
 							  .pid = k->pid,
 							  .starts_early = true,
+							  .holds_output = true,
 							  .sends_status = k->sends_status,
 							  .capabilities = k->capabilities,
 							  .self_test = k->self_test,

@@ -99,6 +99,7 @@ void keeper_handle_exited(struct keeper *k, const struct event *event, struct ou
 	slot->result.ended_wall_us = event->wall_us;
 	slot->result.out_size = event->exited.out_size;
 	slot->result.err_size = event->exited.err_size;
+	slot->result.dropped_bytes = event->exited.dropped_bytes;
 	slot->result.file_fault = event->exited.file_fault;
 	slot->result.setup_failed = event->exited.setup_failed;
 	slot_set_gaps(slot, event);

@@ -502,7 +502,7 @@ void launch_plan_reset(struct launch_plan *plan)
 {
 	*plan->status = (struct child_status){0};
 	plan->pump =
-		(struct output_pump){.pipe_fds = {-1, -1}, .file_fds = {-1, -1}, .stop_fd = -1};
+		(struct output_pump){.pipe_fds = {-1, -1}, .file_fds = {-1, -1}, .wake_fd = -1};
 	plan->write_fds[STREAM_OUT] = plan->write_fds[STREAM_ERR] = -1;
 	plan->notice = NULL;
 	plan->parts = NULL;

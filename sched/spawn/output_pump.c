@@ -11,6 +11,7 @@
 #include <sys/ioctl.h>
 #include <unistd.h>
 
+#include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "core/os/fd.h"
 
@@ -56,7 +57,8 @@ bool output_pump_open(struct output_pump *p, const char *const paths[STREAM_COUN
 	*p = (struct output_pump){.paths = {paths[0], paths[1]},
 				  .pipe_fds = {-1, -1},
 				  .file_fds = {-1, -1},
-				  .stop_fd = -1,
+				  .wake_fd = -1,
+				  .allowed_size = {UINT64_MAX, UINT64_MAX},
 				  .inotify_fd = inotify_fd};
 	write_fds[STREAM_OUT] = write_fds[STREAM_ERR] = -1;
 	for (uint32_t i = 0; i < STREAM_COUNT; i++) {
@@ -147,36 +149,81 @@ static enum transfer_result transfer(struct output_pump *p, uint32_t stream, siz
 	return errno == ENOSPC || errno == EDQUOT ? TRANSFER_DISK_FULL : discard_stream(p, stream);
 }
 
+/* The bytes that the stream may add to its file in the next transfer. */
+static size_t stream_budget(const struct output_pump *p, uint32_t stream)
+{
+	const uint64_t allowed = atomic_load(&p->allowed_size[stream]);
+
+	if (allowed == UINT64_MAX)
+		return SPLICE_MAX;
+	const off_t size = lseek(p->file_fds[stream], 0, SEEK_CUR);
+
+	if (size < 0)
+		return SPLICE_MAX;
+	return (size_t)min_u64(allowed - min_u64(allowed, (uint64_t)size), SPLICE_MAX);
+}
+
+/* Wait until a stream that may grow has data, and return its budget; that of any other stream is 0. */
+static void wait_for_data(struct output_pump *p, const bool is_open[STREAM_COUNT],
+			  size_t budget[STREAM_COUNT])
+{
+	struct pollfd fds[STREAM_COUNT + 1] = {
+		[STREAM_COUNT] = {.fd = p->wake_fd, .events = POLLIN}};
+	eventfd_t count;
+
+	for (uint32_t i = 0; i < STREAM_COUNT; i++) {
+		budget[i] = is_open[i] ? stream_budget(p, i) : 0;
+		fds[i] = (struct pollfd){.fd = budget[i] > 0 ? p->pipe_fds[i] : -1,
+					 .events = POLLIN};
+	}
+	(void)poll(fds, STREAM_COUNT + 1, -1);
+	if (fds[STREAM_COUNT].revents != 0)
+		(void)eventfd_read(p->wake_fd, &count);
+	for (uint32_t i = 0; i < STREAM_COUNT; i++)
+		if (fds[i].revents == 0)
+			budget[i] = 0;
+}
+
 static void *pump_thread(void *arg)
 {
 	struct output_pump *p = arg;
-	struct pollfd fds[STREAM_COUNT + 1] = {{.fd = p->pipe_fds[STREAM_OUT], .events = POLLIN},
-					       {.fd = p->pipe_fds[STREAM_ERR], .events = POLLIN},
-					       {.fd = p->stop_fd, .events = POLLIN}};
-
+	struct pollfd wake = {.fd = p->wake_fd, .events = POLLIN};
+	bool is_open[STREAM_COUNT] = {true, true}; /* until all writers have closed the pipe */
 	uint32_t retries = 0;
 
-	while (fds[STREAM_COUNT].revents == 0) {
+	while (!atomic_load(&p->is_stopping)) {
+		size_t budget[STREAM_COUNT];
 		bool full = false;
 
+		wait_for_data(p, is_open, budget);
 		for (uint32_t i = 0; i < STREAM_COUNT; i++) {
-			size_t budget = SPLICE_MAX;
 			enum transfer_result result =
-				fds[i].revents ? transfer(p, i, &budget) : TRANSFER_DRAINED;
+				budget[i] > 0 ? transfer(p, i, &budget[i]) : TRANSFER_DRAINED;
 
 			if (result == TRANSFER_DISK_FULL && retries >= DISK_FULL_RETRIES)
 				result = discard_stream(p, i);
 			full = full || result == TRANSFER_DISK_FULL;
 			if (result == TRANSFER_EOF)
-				fds[i].fd = -1; /* all writers have closed the pipe */
+				is_open[i] = false;
 		}
 		retries = full ? retries + 1 : 0;
-		if (full)
-			(void)poll(&fds[STREAM_COUNT], 1, DISK_FULL_RETRY_MS);
-		else
-			(void)poll(fds, STREAM_COUNT + 1, -1);
+		if (full && !atomic_load(&p->is_stopping))
+			(void)poll(&wake, 1, DISK_FULL_RETRY_MS);
 	}
 	return NULL;
+}
+
+static void wake_thread(struct output_pump *p)
+{
+	const int err = eventfd_write(p->wake_fd, 1);
+
+	must(err == 0);
+}
+
+void output_pump_allow(struct output_pump *p, uint32_t stream, uint64_t size)
+{
+	if (atomic_exchange(&p->allowed_size[stream], size) != size && p->running)
+		wake_thread(p);
 }
 
 /* Keeps the descriptor where it is if there is no room. */
@@ -199,20 +246,20 @@ bool output_pump_start(struct output_pump *p)
 		return true;
 	for (uint32_t i = 0; i < STREAM_COUNT; i++)
 		(void)open_file(p, i); /* inotify needs the files; transfer() retries on failure */
-	p->stop_fd = eventfd(0, EFD_CLOEXEC);
-	if (p->stop_fd < 0)
+	p->wake_fd = eventfd(0, EFD_CLOEXEC);
+	if (p->wake_fd < 0)
 		return false;
 	for (uint32_t i = 0; i < STREAM_COUNT; i++) {
 		move_above_launches(&p->pipe_fds[i]);
 		move_above_launches(&p->file_fds[i]);
 	}
-	move_above_launches(&p->stop_fd);
+	move_above_launches(&p->wake_fd);
 	pthread_attr_init(&attr);
 	(void)pthread_attr_setstacksize(&attr, THREAD_STACK_SIZE);
 	p->running = pthread_create(&p->thread, &attr, pump_thread, p) == 0;
 	pthread_attr_destroy(&attr);
 	if (!p->running)
-		close(p->stop_fd);
+		close(p->wake_fd);
 	return p->running;
 }
 
@@ -243,11 +290,11 @@ static void drain_pipe(struct output_pump *p, uint32_t stream)
 bool output_pump_close(struct output_pump *p)
 {
 	if (p->running) {
-		int err = eventfd_write(p->stop_fd, 1);
+		atomic_store(&p->is_stopping, true);
+		wake_thread(p);
+		const int err = pthread_join(p->thread, NULL);
 		must(err == 0);
-		err = pthread_join(p->thread, NULL);
-		must(err == 0);
-		close(p->stop_fd);
+		close(p->wake_fd);
 		p->running = false;
 	}
 	for (uint32_t i = 0; i < STREAM_COUNT && p->pipe_fds[i] >= 0; i++)

@@ -7,6 +7,7 @@
 #pragma once
 
 #include <pthread.h>
+#include <stdatomic.h>
 #include <stdbool.h>
 #include <sys/types.h>
 
@@ -16,7 +17,9 @@
 struct output_pump {
 	const char *paths[STREAM_COUNT];                    /* borrowed */
 	int pipe_fds[STREAM_COUNT], file_fds[STREAM_COUNT]; /* -1: not open */
-	int stop_fd;
+	int wake_fd;
+	atomic_bool is_stopping;
+	_Atomic uint64_t allowed_size[STREAM_COUNT];
 	/* UPGRADE_FROM(0.6.0): delete these two, which serve jobs that its launcher starts. */
 	int inotify_fd; /* borrowed */
 	int mark_wd;    /* watches stdout's pipe for end_mark.h; 0 or less: none */
@@ -37,6 +40,8 @@ static inline bool output_pump_has_lost(const struct output_pump *p)
 {
 	return p->lost_bytes[STREAM_OUT] + p->lost_bytes[STREAM_ERR] > 0;
 }
+/* Stop reading the stream's pipe while its file has this size or more. At first it is UINT64_MAX. */
+void output_pump_allow(struct output_pump *p, uint32_t stream, uint64_t size);
 /* Whether both pipes are empty. */
 bool output_pump_is_empty(const struct output_pump *p);
 /* Stop the thread, drain the pipes as far as disk space allows, and close everything. Returns

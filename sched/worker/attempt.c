@@ -8,6 +8,7 @@
 #include "core/proto/rpc.h"
 #include "sched/proto/results/gaps_note.h"
 #include "sched/worker/internal.h"
+#include "sched/worker/reader_holds.h"
 #include "sched/worker/unfetched.h"
 
 #define REPORT_RETRY_US UINT64_C(2000000) /* until a final report is acknowledged */
@@ -408,6 +409,8 @@ void attempt_started(struct worker *w, struct spool_entry *entry, int32_t pid,
 	outbox_log(outbox, LOG_LEVEL_INFO, "job %s: job=%s attempt=%u pid=%d",
 		   recovered ? "found running" : "started", id_text(entry->attempt.job).s,
 		   entry->attempt.number, (int)pid);
+	if (w->output_server.keeper_takes_holds)
+		reader_holds_handle_start(&w->spool, entry->attempt, outbox);
 	attempt_send_report(w, entry, outbox);
 }
 
@@ -529,12 +532,20 @@ static void take_checkpoint_size(struct spool_entry *entry, const struct event *
 		spool_entry_set_reason(entry, END_REASON_DRAINED, NULL);
 }
 
+static uint64_t stored_output_bytes(const struct spool_entry *entry)
+{
+	const uint64_t size = entry->out_size + entry->err_size;
+
+	return size - min_u64(size, entry->dropped_bytes);
+}
+
 void attempt_ended(struct worker *w, struct spool_entry *entry, struct outbox *outbox)
 {
 	must(spool_entry_uses_slot(entry));
 	spool_entry_move(entry, SPOOL_CLOSING);
 	entry->write_token = 0;
-	entry->disk_bytes = entry->clean ? 0 : output_retention_estimate_bytes(w, entry);
+	entry->disk_bytes =
+		entry->clean ? 0 : stored_output_bytes(entry) + SPOOL_DIRECTORY_OVERHEAD;
 	entry->out_token = read_tail(w, entry, "out", entry->out_size, outbox);
 	entry->err_token = read_tail(w, entry, "err", entry->err_size, outbox);
 	read_results_size(w, entry, outbox);

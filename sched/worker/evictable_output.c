@@ -16,6 +16,8 @@ void evictable_outputs_fini(struct evictable_outputs *outputs)
 	for (uint32_t i = 0; i < outputs->owner_count; i++)
 		owner_output_fini(&outputs->owners[i]);
 	free(outputs->owners);
+	output_holds_fini(&outputs->holds);
+	retained_outputs_fini(&outputs->held);
 	*outputs = (struct evictable_outputs){0};
 }
 
@@ -56,10 +58,15 @@ static void forget_if_empty(struct evictable_outputs *outputs, struct owner_outp
 void evictable_outputs_add(struct evictable_outputs *outputs, enum output_class output_class,
 			   const struct retained_output *output)
 {
-	struct owner_output *owner = evictable_outputs_of(outputs, output->owner);
 	struct retained_output copy = *output;
 
 	copy.output_class = (uint8_t)output_class;
+	if (evictable_outputs_is_held(outputs, copy.attempt.job)) {
+		retained_outputs_add(&outputs->held, &copy);
+		return;
+	}
+	struct owner_output *owner = evictable_outputs_of(outputs, output->owner);
+
 	retained_outputs_add(&owner->queues[output_class], &copy);
 	outputs->count++;
 	outputs->bytes += copy.bytes;
@@ -68,6 +75,8 @@ void evictable_outputs_add(struct evictable_outputs *outputs, enum output_class 
 struct retained_output evictable_outputs_take(struct evictable_outputs *outputs,
 					      const struct retained_output *output)
 {
+	if (retained_outputs_find(&outputs->held, output->attempt) == output)
+		return retained_outputs_take(&outputs->held, output);
 	struct owner_output *owner = evictable_outputs_of(outputs, output->owner);
 	const struct retained_output taken =
 		retained_outputs_take(&owner->queues[output->output_class], output);
@@ -89,12 +98,55 @@ const struct retained_outputs *evictable_outputs_queue(const struct evictable_ou
 const struct retained_output *evictable_outputs_find(const struct evictable_outputs *outputs,
 						     struct attempt attempt)
 {
-	const struct retained_output *found = NULL;
+	const struct retained_output *found = retained_outputs_find(&outputs->held, attempt);
 	const struct retained_outputs *queue;
 
 	for (uint32_t i = 0; !found && (queue = evictable_outputs_queue(outputs, i)); i++)
 		found = retained_outputs_find(queue, attempt);
 	return found;
+}
+
+bool evictable_outputs_is_held(const struct evictable_outputs *outputs, struct id job)
+{
+	return output_holds_next(&outputs->holds, job, NULL) != NULL;
+}
+
+static const struct retained_output *find_job(const struct evictable_outputs *outputs,
+					      struct id job)
+{
+	const struct retained_outputs *queue;
+
+	for (uint32_t i = 0; (queue = evictable_outputs_queue(outputs, i)); i++)
+		for (uint32_t k = queue->first; k < queue->end; k++)
+			if (id_equal(queue->items[k].attempt.job, job))
+				return &queue->items[k];
+	return NULL;
+}
+
+/* Adding it chooses its queue anew. */
+static void requeue(struct evictable_outputs *outputs, const struct retained_output *output)
+{
+	const struct retained_output taken = evictable_outputs_take(outputs, output);
+
+	evictable_outputs_add(outputs, (enum output_class)taken.output_class, &taken);
+}
+
+void evictable_outputs_hold(struct evictable_outputs *outputs, struct id job)
+{
+	const struct retained_output *output;
+
+	while (evictable_outputs_is_held(outputs, job) && (output = find_job(outputs, job)))
+		requeue(outputs, output);
+}
+
+void evictable_outputs_release(struct evictable_outputs *outputs)
+{
+	for (uint32_t i = retained_outputs_count(&outputs->held); i-- > 0;) {
+		const struct retained_output *output = retained_outputs_at(&outputs->held, i);
+
+		if (!evictable_outputs_is_held(outputs, output->attempt.job))
+			requeue(outputs, output);
+	}
 }
 
 /* Either may be NULL. */

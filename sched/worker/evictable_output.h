@@ -1,6 +1,7 @@
 /* The output that has left the spool's table and may be evicted, by owner. */
 #pragma once
 
+#include "sched/worker/output_holds.h"
 #include "sched/worker/retained_output.h"
 
 #define OUTPUT_OWNER_UNKNOWN 0u
@@ -23,6 +24,9 @@ struct evictable_outputs {
 	uint32_t owner_count, owner_capacity;
 	uint32_t count;
 	uint64_t bytes;
+	struct output_holds holds;
+	/* The output of the jobs in `holds`. It has no place in the members above, and is not evicted. */
+	struct retained_outputs held;
 };
 
 /* The limit that an eviction serves. */
@@ -36,7 +40,12 @@ void evictable_outputs_add(struct evictable_outputs *outputs, enum output_class 
 /* Remove an output that one of the functions below has returned. */
 struct retained_output evictable_outputs_take(struct evictable_outputs *outputs,
 					      const struct retained_output *output);
-/* For iteration over all queues. NULL after the last. */
+bool evictable_outputs_is_held(const struct evictable_outputs *outputs, struct id job);
+/* Call when a job that has output here gets its first hold. */
+void evictable_outputs_hold(struct evictable_outputs *outputs, struct id job);
+/* Call when holds have ended. */
+void evictable_outputs_release(struct evictable_outputs *outputs);
+/* For iteration over all owners' queues. NULL after the last. */
 const struct retained_outputs *evictable_outputs_queue(const struct evictable_outputs *outputs,
 						       uint32_t index);
 const struct retained_output *evictable_outputs_find(const struct evictable_outputs *outputs,

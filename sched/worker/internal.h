@@ -342,8 +342,6 @@ void early_start_advance(struct worker *w, struct spool_entry *entry,
 bool early_start_end(const struct worker *w, struct spool_entry *entry);
 
 /* --- retention.c --- */
-/* Estimated disk usage of an ended attempt. */
-uint64_t output_retention_estimate_bytes(const struct worker *w, const struct spool_entry *entry);
 /* Evict the oldest output early. */
 void output_retention_handle_disk_full(struct worker *w, struct outbox *outbox);
 void output_retention_handle_free_space(struct worker *w, uint64_t free_bytes,

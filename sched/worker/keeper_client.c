@@ -5,6 +5,7 @@
 
 #include "core/base/backoff.h"
 #include "core/base/bytes_ops.h"
+#include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "core/proto/release.h"
 #include "sched/proto/exec/slurm_job.h"
@@ -92,7 +93,7 @@ static void replace_idle_keeper(struct worker *w, struct outbox *outbox)
 		outbox_log(outbox, LOG_LEVEL_INFO,
 			   "stopping the previous keeper (job supervisor): no jobs remain");
 	w->keeper_state = KEEPER_DISCONNECTED;
-	w->output_server.keeper_notifies = false;
+	w->output_server.keeper_notifies = w->output_server.keeper_takes_holds = false;
 	w->next_keeper_list_us = w->now_us + EXIT_WAIT_US;
 	w->keeper_inherited = false;
 	w->may_replace_keeper = true;
@@ -331,6 +332,16 @@ static void apply_launch_order(const struct job_host *host, const struct assignm
 	spawn->spawn.options.secrets = (struct bytes){0};
 }
 
+/* UPGRADE_FROM(0.6.0): nothing else keeps the jobs of its keeper from filling the disk. */
+#define OLD_KEEPER_MAX_OUTPUT (UINT64_C(64) << 20)
+
+static uint64_t max_output_of(const struct worker *w, const struct assignment *assignment)
+{
+	const uint64_t max = assignment->max_output > 0 ? assignment->max_output : w->max_output;
+
+	return max == 0 && !w->output_server.keeper_takes_holds ? OLD_KEEPER_MAX_OUTPUT : max;
+}
+
 static uint32_t min_grace_ms(const struct assignment *assignment)
 {
 	const enum slurm_role role = slurm_invocation_parse(assignment->command).role;
@@ -367,8 +378,8 @@ static void send_spawn(struct worker *w, const struct spool_entry *entry,
 			  .kill_after_ms = host.kill_after_ms,
 			  .timeout_ms =
 				  entry->timeout_ms ? entry->timeout_ms : assignment->timeout_ms,
-			  .max_output = assignment->max_output > 0 ? assignment->max_output
-								   : w->max_output,
+			  .max_output = max_output_of(w, assignment),
+			  .spool_max = w->spool_max,
 			  .argv = assignment->command,
 			  .env = buffer_bytes(&env),
 			  .directory = directory,
@@ -552,6 +563,22 @@ static void handle_repeated_exit(struct worker *w, struct spool_entry *entry, st
 		keeper_client_ack(entry, outbox);
 }
 
+/* UPGRADE_FROM(0.6.0): use exited->dropped_bytes, which its keeper does not report. */
+static uint64_t dropped_bytes(const struct worker *w, const struct spool_entry *entry,
+			      const struct keeper_exit *exited)
+{
+	struct assignment assignment;
+
+	if (w->output_server.keeper_takes_holds || exited->dropped_bytes > 0)
+		return exited->dropped_bytes;
+	if (assignment_decode(buffer_bytes(&entry->assignment), &assignment) != OK)
+		assignment.max_output = 0;
+	const uint64_t max = max_output_of(w, &assignment);
+
+	return (exited->out_size - min_u64(exited->out_size, max)) +
+	       (exited->err_size - min_u64(exited->err_size, max));
+}
+
 static void handle_exited(struct worker *w, const struct keeper_message *message,
 			  struct outbox *outbox)
 {
@@ -581,6 +608,7 @@ static void handle_exited(struct worker *w, const struct keeper_message *message
 	entry->ended_wall_us = message->exited.ended_wall_us;
 	entry->out_size = message->exited.out_size;
 	entry->err_size = message->exited.err_size;
+	entry->dropped_bytes = dropped_bytes(w, entry, &message->exited);
 	entry->usage = (struct resource_usage){message->exited.cpu_us, message->exited.peak_memory};
 	entry->clean = message->exited.clean && !entry->assignment_written;
 	spool_entry_set_reason(
@@ -639,7 +667,7 @@ static void handle_disconnect(struct worker *w, struct outbox *outbox)
 {
 	if (w->keeper_state == KEEPER_READY)
 		outbox_log(outbox, LOG_LEVEL_WARN, "keeper connection was lost: reconnecting");
-	w->output_server.keeper_notifies = false;
+	w->output_server.keeper_notifies = w->output_server.keeper_takes_holds = false;
 	w->keeper_state = KEEPER_DISCONNECTED;
 	w->next_keeper_list_us =
 		w->now_us + backoff_nth(BACKOFF_MIN_US, w->keeper_failures, BACKOFF_MAX_US);
@@ -682,6 +710,7 @@ static void handle_list_end(struct worker *w, const struct keeper_message *messa
 			   w->spool.torn_files);
 	w->spool.torn_files = 0;
 	w->output_server.keeper_notifies = !w->keeper_is_outdated;
+	w->output_server.keeper_takes_holds = message->list_end.holds_output;
 	w->keeper_state = KEEPER_READY;
 	w->keeper_failures = 0;
 	w->may_replace_keeper = false;
@@ -821,6 +850,7 @@ static void handle_message(struct worker *w, struct bytes body, struct outbox *o
 	case KEEPER_TIMEOUT:
 	case KEEPER_ACK:
 	case KEEPER_FOLLOW:
+	case KEEPER_HOLD:
 	case KEEPER_PARTS:
 		outbox_log(outbox, LOG_LEVEL_WARN,
 			   "unexpected message type from the keeper: ignoring it");

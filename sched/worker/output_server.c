@@ -9,6 +9,7 @@
 #include "core/machine/respond.h"
 #include "core/proto/rpc.h"
 #include "sched/proto/messages/keeper_protocol.h"
+#include "sched/worker/reader_holds.h"
 #include "sched/worker/unfetched.h"
 
 #define POLL_US          UINT64_C(50000)   /* without keeper notifications */
@@ -336,6 +337,34 @@ static bool is_at_eof(const struct output_reader *reader, uint32_t stream, uint6
 	return size > 0 ? reader->offset[stream] + data->len >= size : data->len < data->limit;
 }
 
+/* The client's earlier requests must not renew a hold that has been shortened. */
+static void drop_other_holds(struct output_server *server, const struct output_reader *reader)
+{
+	for (struct output_reader *other =
+		     request_table_find(&server->readers, reader->request.attempt.job);
+	     other != NULL; other = request_table_next(&server->readers, other->slot))
+		if (other != reader && other->request.hold.reader == reader->request.hold.reader &&
+		    attempt_equal(other->request.attempt, reader->request.attempt))
+			other->request.hold.reader = 0;
+}
+
+/* `chunk` is NULL if the reader waits. */
+static void renew_hold(struct output_server *server, struct output_reader *reader,
+		       const struct output_chunk *chunk, uint64_t now_us, struct outbox *outbox)
+{
+	const struct output_hold hold =
+		reader_holds_renew(server->spool, &reader->request, chunk, now_us);
+
+	if (hold.reader == 0)
+		return;
+	if (hold.duration_s == 0 || hold.duration_s < reader->request.hold.duration_s)
+		drop_other_holds(server, reader);
+	if (!server->keeper_takes_holds || (reader->has_told_keeper && !reader->ended))
+		return;
+	reader_holds_tell_keeper(server->spool, reader->request.attempt, &hold, outbox);
+	reader->has_told_keeper = true;
+}
+
 /* All reads are complete: respond, read again past a gap, or wait for more output. */
 static void finish_reads(struct output_server *server, struct output_reader *reader,
 			 uint64_t now_us, struct outbox *outbox)
@@ -365,10 +394,15 @@ static void finish_reads(struct output_server *server, struct output_reader *rea
 			     chunk.offset[i] != reader->request.offset[i];
 		chunk.eof = chunk.eof && is_at_eof(reader, i, size[i]);
 	}
-	if (reader->ended && reader->file_missing && !progressed && !chunk.eof)
+	if (reader->ended && reader->file_missing && !progressed && !chunk.eof) {
 		fail_reader(server, reader, "job output was removed from the worker's disk",
 			    outbox);
-	else if (progressed || reader->ended || now_us >= reader->deadline_us)
+		return;
+	}
+	const bool responds = progressed || reader->ended || now_us >= reader->deadline_us;
+
+	renew_hold(server, reader, responds ? &chunk : NULL, now_us, outbox);
+	if (responds)
 		send_chunk(server, reader, &chunk, outbox);
 	else if (reader->notified)
 		wake_reader(server, reader);
@@ -509,9 +543,14 @@ void output_server_turn(struct output_server *server, uint64_t now_us, struct sp
 		else
 			serve_reader(server, reader, now_us, spool, outbox);
 	}
+	reader_holds_turn(spool, now_us, outbox);
 }
 
 uint64_t output_server_deadline_us(const struct output_server *server)
 {
-	return request_table_deadline_us(&server->readers);
+	const uint64_t holds_us =
+		server->spool ? output_holds_deadline_us(&server->spool->evictable.holds)
+			      : UINT64_MAX;
+
+	return min_u64(holds_us, request_table_deadline_us(&server->readers));
 }

@@ -51,8 +51,9 @@ struct output_reader {
 	bool ended;                            /* the attempt had ended before the reads began */
 	struct output_index_entry final_entry; /* if so, its end time and sizes */
 	bool empty;                            /* it is still starting, or has left no files */
-	bool running;  /* the keeper had started it before the reads began */
-	bool notified; /* during the reads */
+	bool running;         /* the keeper had started it before the reads began */
+	bool notified;        /* during the reads */
+	bool has_told_keeper; /* of the request's hold */
 	/* notifications that yielded no data */
 	uint32_t empty_wakeups;
 };
@@ -66,9 +67,10 @@ struct output_server {
 	uint32_t reading_count;
 	uint64_t congested_links[CONGESTED_LINKS_MAX]; /* 0: unused */
 	uint64_t *last_token;                          /* shared with the worker */
-	struct spool *spool;   /* borrowed: that of the turn that started the reads */
-	block_coder *compress; /* may be NULL */
-	bool keeper_notifies;  /* a keeper that takes FOLLOW is connected */
+	struct spool *spool;     /* borrowed: that of the turn that started the reads */
+	block_coder *compress;   /* may be NULL */
+	bool keeper_notifies;    /* a keeper that takes FOLLOW is connected */
+	bool keeper_takes_holds; /* likewise for HOLD */
 };
 
 void output_server_init(struct output_server *server, uint64_t *last_token);

@@ -1,5 +1,5 @@
 /* Output retention: evicts the output of finished attempts when it exceeds the age or size limit,
- * or the disk runs low. Promised results are not evicted. */
+ * or the disk runs low. Promised results and held output are not evicted. */
 #include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "sched/proto/files/disk_reserve.h"
@@ -12,18 +12,6 @@
 #define EVICTIONS_MAX         64u /* per turn */
 /* The time that a client has to read the output of an owner who is over their share. */
 #define OUTPUT_FRESH_US (60 * SECOND_US)
-
-uint64_t output_retention_estimate_bytes(const struct worker *w, const struct spool_entry *entry)
-{
-	uint64_t max = w->max_output;
-	struct assignment assignment;
-
-	if (assignment_decode(buffer_bytes(&entry->assignment), &assignment) == OK &&
-	    assignment.max_output > 0)
-		max = assignment.max_output;
-	return (entry->out_size < max ? entry->out_size : max) +
-	       (entry->err_size < max ? entry->err_size : max) + SPOOL_DIRECTORY_OVERHEAD;
-}
 
 static uint32_t evict_outputs(struct worker *w, uint64_t cutoff_wall_us, uint64_t bytes_max,
 			      uint64_t fresh_wall_us, struct outbox *outbox)
@@ -72,6 +60,7 @@ static void drop_output_blocking_status(struct worker *w, struct outbox *outbox)
 		struct spool_entry *entry = w->spool.entries[i];
 
 		if (blocks_its_status(entry) &&
+		    !evictable_outputs_is_held(&w->spool.evictable, entry->attempt.job) &&
 		    entry->disk_bytes > (largest ? largest->disk_bytes : 0))
 			largest = entry;
 	}

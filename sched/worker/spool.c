@@ -328,12 +328,17 @@ static void trim_finished(struct spool *s, bool include_empty)
 	}
 }
 
+static bool is_held_by_reader(const struct spool *s, const struct spool_entry *entry)
+{
+	return evictable_outputs_is_held(&s->evictable, entry->attempt.job);
+}
+
 uint64_t spool_retained_bytes(const struct spool *s)
 {
 	uint64_t bytes = s->idle_bytes;
 
 	for (uint32_t i = s->idle_count; i < s->count; i++)
-		if (is_finished(s->entries[i]))
+		if (is_finished(s->entries[i]) && !is_held_by_reader(s, s->entries[i]))
 			bytes += s->entries[i]->disk_bytes;
 	return bytes + s->evictable.bytes + s->promised.active.bytes + s->promised.dormant.bytes;
 }
@@ -386,7 +391,8 @@ static const struct retained_output *next_by_size(struct spool *s, uint64_t byte
 	for (uint32_t i = 0; i < s->count; i++) {
 		const struct spool_entry *entry = s->entries[i];
 
-		if (!is_finished(entry) || stored_result_is_promised(&entry->results))
+		if (!is_finished(entry) || stored_result_is_promised(&entry->results) ||
+		    is_held_by_reader(s, entry))
 			continue;
 		evictable_outputs_of(&s->evictable, entry->owner)->weight += entry->disk_bytes;
 		if (entry->ended_wall_us < fresh_wall_us)
@@ -417,10 +423,23 @@ static const struct retained_output *next_by_count(struct spool *s)
 				      OUTPUT_BY_COUNT);
 }
 
+/* Such output then no longer counts, and so displaces no other. */
+static void set_aside_held_output(struct spool *s)
+{
+	for (uint32_t i = s->idle_count; i-- > 0;) {
+		struct spool_entry *entry = s->entries[i];
+
+		if (!has_no_output(entry) && is_held_by_reader(s, entry))
+			retain_output_only(s, entry);
+	}
+}
+
 bool spool_evict_next(struct spool *s, uint64_t cutoff_wall_us, uint64_t bytes_max,
 		      uint64_t fresh_wall_us, struct attempt *out)
 {
 	spool_park_idle(s);
+	if (s->evictable.holds.count > 0 && bytes_max > 0 && spool_retained_bytes(s) > bytes_max)
+		set_aside_held_output(s);
 	struct spool_entry *entry = oldest_idle(s);
 	bool over_limit = bytes_max > 0 && spool_retained_bytes(s) > bytes_max;
 	while (entry != NULL && entry->clean && (over_limit || has_too_many_finished(s))) {
@@ -761,6 +780,8 @@ enum err spool_load(struct spool *s, const struct disk_reader *disk, const uint8
 	if (err != OK && !is_torn(err))
 		fail_load(&loader, SPOOL_EPOCH_FILE, err);
 	count_torn(&loader, err);
+	if (read_file(&loader, OUTPUT_HOLDS_FILE) == OK)
+		output_holds_load(&s->evictable.holds, buffer_bytes(&s->scratch));
 	s->is_loading = true;
 	if (loader.err == OK) {
 		err = disk->list(disk->self, "spool", load_entry, &loader);

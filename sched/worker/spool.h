@@ -1,6 +1,7 @@
 /* The spool: the worker's record of its attempts, in memory and on disk.
  *
  *   spool/epoch                  highest epoch seen
+ *   spool/holds                  readers' holds on output (output_holds.h)
  *   spool/JOB.STEP.NUMBER/
  *       order                    assignment, accept time and boot id, while waiting to start
  *       out, err                 job output, written by the keeper
@@ -130,6 +131,7 @@ struct spool_entry {
 	uint64_t ended_wall_us;
 	uint64_t out_size;
 	uint64_t err_size;
+	uint64_t dropped_bytes; /* CLOSING: of those two, that take no room on the disk */
 	struct resource_usage usage;
 	uint64_t disk_bytes; /* estimated */
 	struct stored_result results;
@@ -268,7 +270,8 @@ const struct retained_output *spool_find_retained(const struct spool *s, struct 
  * Finished entries beyond SPOOL_FINISHED_MAX leave the table, or are evicted if they have no output.
  * Output is evicted if it ended before `cutoff_wall_us`. If the total exceeds `bytes_max`
  * (0: unlimited), or there are too many records, the owner who has the most loses some. Promised
- * results count towards the total, but not for their owner, and are not evicted.
+ * results count towards the total, but not for their owner, and are not evicted. Output that a reader
+ * holds neither counts nor is evicted.
  *
  * Entries that ended at or after `fresh_wall_us` stay for their clients if they would fit without the
  * older output. The total can therefore reach twice `bytes_max`. */

@@ -7,6 +7,20 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
+static void check_holds(struct bytes file)
+{
+	AUTO_BUFFER saved = BUFFER_INIT(OUTPUT_HOLDS_MAX * OUTPUT_HOLD_RECORD_SIZE);
+	struct output_holds holds = {0};
+
+	output_holds_load(&holds, file);
+	output_holds_encode(&holds, &saved);
+	must(saved.len <= file.len);
+	output_holds_expire(&holds, 1);
+	output_holds_expire(&holds, 1 + OUTPUT_HOLD_MAX_S * SECOND_US);
+	must(holds.count == 0);
+	output_holds_fini(&holds);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	const struct bytes file = bytes_of(data, size);
@@ -25,6 +39,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		must(spool_status_encode(&entry, &out) == OK);
 	if (spool_epoch_decode(file, &fence) == OK)
 		must(spool_epoch_encode(&fence, &out) == OK);
+	check_holds(file);
 	buffer_fini(&entry.assignment);
 	buffer_fini(&entry.out_tail);
 	buffer_fini(&entry.err_tail);

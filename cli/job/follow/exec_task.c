@@ -2,6 +2,7 @@
 #include "cli/job/follow/exec_task.h"
 
 #include <inttypes.h>
+#include <sodium.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -33,6 +34,7 @@ void exec_task_init(struct exec_task *task, struct exec_result *result, struct i
 				   .submission = submission,
 				   .captures_output = captures_output};
 	idempotency_key_random(task->key);
+	task->reader = randombytes_random() | 1;
 	for (uint32_t i = 0; i < STREAM_COUNT; i++)
 		buffer_init(&task->output[i], EXEC_LINE_MAX);
 }
@@ -78,10 +80,13 @@ static void request_output(struct exec_task *task, struct client *c)
 {
 	struct output_request *request = &task->output_request;
 
-	*request = (struct output_request){.attempt = {.job = task->job, .number = task->attempt},
-					   .wait_ms = task->job_ended ? 0 : long_poll_ms(c)};
+	*request = (struct output_request){
+		.attempt = {.job = task->job, .number = task->attempt},
+		.wait_ms = task->job_ended ? 0 : long_poll_ms(c),
+		.hold = {.reader = task->reader, .duration_s = OUTPUT_HOLD_MAX_S}};
 	for (uint32_t stream = 0; stream < STREAM_COUNT; stream++) {
 		request->offset[stream] = task->offsets[stream];
+		request->hold.position[stream] = task->offsets[stream];
 		request->len[stream] = OUTPUT_CHUNK_MAX / 2;
 	}
 	const struct bytes arguments = ARGUMENTS(output_request_encode, request);

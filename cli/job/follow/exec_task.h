@@ -18,6 +18,7 @@ struct exec_task {
 	char key[JOB_KEY_MAX + 1];
 	struct id job; /* id_none until the director accepts it */
 	struct id worker;
+	uint64_t reader;        /* see output_hold.h */
 	uint32_t attempt;       /* 0 until it starts */
 	uint64_t status_cursor; /* of the last status received */
 	bool maybe_accepted;    /* a submission may have reached the director */

@@ -1,6 +1,7 @@
 /* Follows a job: tracks its status, and drives a reader of its output (sched/api/job_output.h). */
 #include "cli/job/follow/follow.h"
 
+#include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -19,6 +20,7 @@
 #include "sched/api/job_output.h"
 
 #define RESPONSE_TIMEOUT_MS 60000
+#define RELEASE_TIMEOUT_MS  500
 /* A remote client has 64 calls in progress at most, so many tasks must take turns. */
 #define LONG_POLLS_MAX 32u
 #define SHORT_POLL_MS  250u
@@ -497,6 +499,16 @@ static int follow_loop(struct follower *all, uint32_t count)
 	return report_refusal(all);
 }
 
+/* The same for each call in this process. The tasks of a job, whose steps are numbers, differ. */
+static uint64_t reader_id(const char *step)
+{
+	static uint64_t base;
+
+	if (base == 0)
+		base = (uint64_t)(randombytes_random() | 1) << 32;
+	return base + (uint32_t)strtoul(step, NULL, 10);
+}
+
 struct output_selection follow_selection(const struct follow_options *options)
 {
 	const uint64_t estimate =
@@ -511,7 +523,9 @@ struct output_selection follow_selection(const struct follow_options *options)
 		.needs_times = options->timestamps,
 		.tail = options->tail,
 		.tail_bytes = max_u64(estimate, TAIL_BYTES_MIN),
-		.since_us = options->since_us};
+		.since_us = options->since_us,
+		.reader = reader_id(options->step),
+		.hold_s = OUTPUT_HOLD_MAX_S};
 }
 
 static void follower_init(struct follower *f, struct client *c,
@@ -566,10 +580,31 @@ static void suggest_earlier_attempt(const struct follower *f)
 			job.s, f->status.attempt);
 }
 
+/* Only a release before the end is confirmed, because the job could wait for this reader otherwise. */
+static void release_output(struct follower *all, uint32_t count)
+{
+	const int64_t deadline_ms = monotonic_ms() + RELEASE_TIMEOUT_MS;
+	struct job_output_request request;
+	struct rpc_response response;
+	uint64_t awaited = 0, received = 0;
+
+	for (struct follower *f = all; f < all + count && f->client->fd >= 0; f++)
+		if (job_output_release(&f->reader, &request))
+			awaited = client_send(f->client, request.method, request.node,
+					      ARGUMENTS(job_output_encode, &f->reader, &request));
+	if (awaited == 0 || !client_flush(all->client) || all->job_ended)
+		return;
+	while (received != awaited && monotonic_ms() < deadline_ms)
+		if (!client_receive(all->client, RELEASE_TIMEOUT_MS, &received, &response))
+			return;
+}
+
 static int run_followers(struct follower *all, uint32_t count, struct follow_result *out)
 {
 	const int code = follow_loop(all, count);
 
+	if (code == EXIT_OK || code == EXIT_INTERRUPTED)
+		release_output(all, count);
 	if (code == EXIT_OK)
 		suggest_earlier_attempt(all);
 	/* `run --key` can find a job that has been archived since. */

@@ -81,7 +81,7 @@ static void write_now(struct printer *p, uint32_t stream, uint64_t wall_us, stru
 	/* Like a local program, ignore a closed or full stderr, but stop on a broken pipe. */
 	if ((fflush(out) == 0 && !ferror(out)) || (out == stderr && errno != EPIPE))
 		return;
-	if (!p->closed && errno != 0 && errno != EPIPE)
+	if (!p->closed && errno != 0 && errno != EPIPE && errno != EINTR)
 		fail(EXIT_ERROR, "%s: %s", stream == STREAM_OUT ? "stdout" : "stderr",
 		     strerror(errno));
 	p->closed = true;

@@ -13,6 +13,9 @@
 #include "net/http/api/value.h"
 #include "sched/api/job_output.h"
 
+/* A connection that stalls is closed sooner. The rest is for the client to resume. */
+#define OUTPUT_HOLD_S 300u
+
 struct reader {
 	struct api_call *call;
 	struct job_wait_request wait;
@@ -346,7 +349,9 @@ static struct output_selection read_selection(const struct api_call *call)
 		.needs_times = has_events,
 		.tail = value_has(input, "tail_bytes"),
 		.tail_bytes = value_u64(input, "tail_bytes", 0),
-		.since_us = value_time_us(input, "since")};
+		.since_us = value_time_us(input, "since"),
+		.reader = get_u64(call->x->random) | 1,
+		.hold_s = OUTPUT_HOLD_S};
 }
 
 static void read_output(struct api_call *call)

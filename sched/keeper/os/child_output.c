@@ -119,6 +119,7 @@ bool children_next_output(struct children *c, uint64_t now_us, struct event *out
 			child_set_polled(c, child, child->output.next_check_us != UINT64_MAX);
 			continue;
 		}
+		child_schedule_output_limit(c, child);
 		out->kind = EVENT_CHILD_OUTPUT;
 		out->exited.pid = child->tree.leader;
 		out->exited.out_size = child->output.index.last.size[STREAM_OUT];

@@ -50,6 +50,7 @@ struct children *children_open(const char *user, const char *cgroup, const char 
 	c->next_memory_check_us = UINT64_MAX;
 	c->next_sweep_us = UINT64_MAX;
 	c->next_packer_us = UINT64_MAX;
+	c->output_sharing.due_us = UINT64_MAX;
 	if (c->launcher == NULL) {
 		children_close(c);
 		return NULL;
@@ -131,6 +132,7 @@ void children_close(struct children *c)
 	disk_sampler_close(c->disks.sampler);
 	job_survey_close(c->disks.survey);
 	free(c->trees);
+	free(c->output_sharing.limits);
 	owned_gaps_fini(&c->gaps);
 	launcher_close(c->launcher);
 	controllers_fini(&c->controllers);
@@ -140,14 +142,14 @@ void children_close(struct children *c)
 
 /* --- Spawning --- */
 
-static struct child *create_child(const struct spawn_request *spawn)
+static struct child *create_child(const struct spawn_request *spawn, uint64_t now_us)
 {
 	struct child *child = must_calloc(1, sizeof(*child));
 
 	child->token = spawn->token;
 	child->joining = spawn->joins_attempt ? spawn->session : id_none;
-	output_watch_init(&child->output, spawn->stdout_path, spawn->stderr_path,
-			  spawn->max_output);
+	output_watch_init(&child->output, spawn->stdout_path, spawn->stderr_path, spawn->max_output,
+			  now_us);
 	child->isolated = spawn->isolated_owner[0] != '\0';
 	child->shares_workdir = job_dirs_workdir_is_shared(spawn);
 	if (child->shares_workdir)
@@ -203,8 +205,10 @@ void children_spawn(struct children *c, const struct spawn_request *spawn, uint6
 	 * did. It would protect nothing either, because the job runs as the node's user already. */
 	if (is_plain_step(spawn) && has_unisolated_step(c, spawn->directory))
 		request.isolated_owner[0] = '\0';
-	struct child *child = create_child(&request);
+	struct child *child = create_child(&request, now_us);
 
+	if (!spawn->joins_attempt)
+		c->output_sharing.spool_max = spawn->spool_max;
 	c->reserving_count += child->has_reservation;
 	if (is_plain_step(spawn) && !child->isolated)
 		add_unisolated_step(c, child, spawn->directory);
@@ -472,6 +476,7 @@ static void end_child(struct children *c, struct child *child, uint64_t now_us, 
 	const bool cgroup_counts =
 		cgroup_us != CGROUP_NO_USAGE && cgroup_us >= child->cgroup_cpu_us;
 	uint64_t size[STREAM_COUNT] = {0};
+	uint64_t dropped_bytes = 0;
 
 	const bool is_ours = child->tree.supervisor == 0;
 
@@ -487,10 +492,15 @@ static void end_child(struct children *c, struct child *child, uint64_t now_us, 
 	take_supervisor_status(c, child, out);
 	children_watch_survivors(c, child, now_us);
 	if (output_pump_close(&child->pump))
-		output_watch_finish(&child->output, c->inotify_fd, size);
+		output_watch_finish(&child->output, c->inotify_fd, now_us, size);
 	/* Readers find a gap where a file ends before the reported size. */
-	for (uint32_t i = 0; i < STREAM_COUNT; i++)
+	for (uint32_t i = 0; i < STREAM_COUNT; i++) {
+		const struct output_gap gap = child->output.limit.streams[i].gap;
+
 		size[i] += child->pump.lost_bytes[i];
+		dropped_bytes += child->pump.lost_bytes[i] + (gap.to - gap.from);
+	}
+	out->exited.dropped_bytes = dropped_bytes;
 	out->exited.out_size = size[STREAM_OUT];
 	out->exited.err_size = size[STREAM_ERR];
 	describe_memory(c, child, now_us, out);
@@ -605,6 +615,7 @@ void children_sweep(struct children *c, uint64_t now_us)
 	children_check_shortage(c, now_us);
 	children_start_survey(c, now_us);
 	children_check_survivors(c, now_us);
+	children_limit_output(c, now_us);
 	janitor_run(&c->janitor, now_us);
 	if (now_us >= c->next_memory_check_us)
 		children_check_memory(c, now_us);
@@ -628,6 +639,7 @@ uint64_t children_deadline_us(const struct children *c)
 	if (c->signals_pending)
 		deadline_us = min_u64(deadline_us, c->next_signal_scan_us);
 	deadline_us = min_u64(deadline_us, c->next_packer_us);
+	deadline_us = min_u64(deadline_us, c->output_sharing.due_us);
 	deadline_us = min_u64(deadline_us, children_shortage_due_us(c));
 	deadline_us = min_u64(deadline_us, children_survey_due_us(c));
 	deadline_us = min_u64(deadline_us, children_survivors_due_us(c));

@@ -55,6 +55,9 @@ int32_t children_next_command_end(struct children *c);
 bool children_pass_parts(void *children, int32_t pid, uint32_t count);
 /* See core/os/deadline_notice.h. An unknown pid is ignored. */
 void children_post_deadline(struct children *c, const struct moved_deadline *moved);
+/* An unknown pid is ignored. */
+void children_hold_output(struct children *c, int32_t pid, const struct output_hold *hold,
+			  uint64_t now_us);
 /* Signal the child's process group now, and the rest of its tree in children_flush_signals(). For
  * SIGKILL, the group is only stopped until then. An unknown pid is ignored. */
 void children_kill(struct children *c, int32_t pid, int signal);
@@ -85,7 +88,8 @@ void children_postpone_eviction(struct children *c, int32_t pid);
 /* For the agent. Call it after each turn, also to follow a change of launcher_dir. */
 const struct keeper_status *children_status(struct children *c);
 
-/* Run the orphan scan, the janitor, the packers and the checks of memory and disks if they are due. */
+/* Run the orphan scan, the janitor, the packers and the checks of memory, disks and output if they are
+ * due. */
 void children_sweep(struct children *c, uint64_t now_us);
 /* The descriptor to poll for output activity, or -1. Call children_read_inotify() when it is
  * readable. */

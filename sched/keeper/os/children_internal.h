@@ -157,6 +157,13 @@ struct survivors {
 	struct id stuck_job; /* or id_none */
 };
 
+struct output_sharing {
+	uint64_t spool_max; /* as the latest spawn gave it */
+	uint64_t checked_us, due_us;
+	struct output_limit **limits; /* scratch */
+	uint32_t capacity;
+};
+
 struct children {
 	LIST_HEAD(, child) running; /* children that have called exec */
 	LIST_HEAD(, child) polled;  /* those with an output check scheduled */
@@ -173,6 +180,7 @@ struct children {
 	struct memory_watch memory;
 	struct disk_watch disks;
 	struct survivors survivors;
+	struct output_sharing output_sharing;
 	struct usage_sampler *sampler;
 	struct launcher *launcher;
 	struct launcher_client *launcher_client; /* may be NULL */
@@ -287,6 +295,13 @@ bool children_end_drained(struct children *c);
 /* Of the processes that outlive the child's leader, kill those outside its group. Returns the CPU
  * time of all of them. */
 uint64_t child_end_survivors(struct children *c, const struct child *child);
+
+/* --- child_output_limit.c --- */
+
+/* Call when the child's output has grown. */
+void child_schedule_output_limit(struct children *c, const struct child *child);
+/* Drop output, and stop or resume its writers, if that is due. */
+void children_limit_output(struct children *c, uint64_t now_us);
 
 /* --- child_output.c --- */
 

@@ -134,8 +134,13 @@ static void execute_effects(struct keeper_daemon *d, const struct event *event)
 static void dispatch(struct keeper_daemon *d, const struct event *event)
 {
 	struct moved_deadline moved;
+	struct output_hold hold;
 
 	keeper_step(d->keeper, event, d->outbox);
+	const int32_t held_pid = keeper_take_hold(d->keeper, &hold);
+
+	if (held_pid != 0)
+		children_hold_output(d->children, held_pid, &hold, event->now_us);
 	keeper_pass_parts(d->keeper, event, children_pass_parts, d->children, d->outbox);
 	while (keeper_take_moved_deadline(d->keeper, &moved))
 		children_post_deadline(d->children, &moved);

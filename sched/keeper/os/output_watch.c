@@ -1,4 +1,4 @@
-/* Tracks the growth of a job's output files, writes their index and enforces max_output. */
+/* Tracks the growth of a job's output files, writes their index and makes their gaps. */
 #include "sched/keeper/os/output_watch.h"
 
 #include <fcntl.h>
@@ -7,27 +7,32 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "core/base/must.h"
+#include "core/base/minmax.h"
 #include "core/os/clock.h"
 #include "core/os/fd.h"
 
 #define FALLBACK_POLL_US UINT64_C(50000) /* when inotify is unavailable */
-#define HOLE_ALIGNMENT   UINT64_C(4096)
-/* A running job may exceed max_output by an eighth before the next hole is punched. */
-#define SLACK_DIVISOR 8u
 
 void output_watch_init(struct output_watch *w, const char *out_path, const char *err_path,
-		       uint64_t max_output)
+		       uint64_t max_output, uint64_t now_us)
 {
-	*w = (struct output_watch){
-		.max_output = max_output, .wds = {-1, -1}, .next_check_us = UINT64_MAX};
+	*w = (struct output_watch){.wds = {-1, -1}, .next_check_us = UINT64_MAX};
+	output_limit_init(&w->limit, max_output, now_us);
 	snprintf(w->paths[STREAM_OUT], sizeof(w->paths[0]), "%s", out_path);
 	snprintf(w->paths[STREAM_ERR], sizeof(w->paths[0]), "%s", err_path);
 }
 
 /* --- Index --- */
 
-static void write_index(struct output_watch *w, const void *bytes, size_t len, uint64_t offset)
+static void encode_header(const struct output_watch *w, uint8_t out[OUTPUT_INDEX_HEADER_SIZE])
+{
+	const struct output_index_header header = {
+		{w->limit.streams[STREAM_OUT].gap, w->limit.streams[STREAM_ERR].gap}};
+
+	output_index_header_encode(&header, out);
+}
+
+static bool write_index(struct output_watch *w, const void *bytes, size_t len, uint64_t offset)
 {
 	char path[KEEPER_TEXT_MAX + 8];
 	uint8_t header[OUTPUT_INDEX_HEADER_SIZE];
@@ -35,12 +40,13 @@ static void write_index(struct output_watch *w, const void *bytes, size_t len, u
 	snprintf(path, sizeof(path), "%s.index", w->paths[STREAM_OUT]);
 	AUTO_FD fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0640);
 	if (fd < 0)
-		return; /* directory removed or disk full; readers work without an index */
-	output_index_header_encode(&w->header, header);
+		return false; /* directory removed or disk full; readers work without an index */
+	encode_header(w, header);
 	if (!w->has_index)
 		w->has_index = pwrite(fd, header, sizeof(header), 0) == (ssize_t)sizeof(header);
 	if (w->has_index && pwrite(fd, bytes, len, (off_t)offset) != (ssize_t)len)
 		w->has_index = false; /* rewrite the header with the next entry */
+	return w->has_index;
 }
 
 static void record_sizes(struct output_watch *w, const uint64_t size[STREAM_COUNT])
@@ -49,37 +55,48 @@ static void record_sizes(struct output_watch *w, const uint64_t size[STREAM_COUN
 	uint64_t offset = output_index_record(&w->index, clock_wall_us(), size);
 
 	output_index_entry_encode(&w->index.last, entry);
-	write_index(w, entry, sizeof(entry), offset);
+	(void)write_index(w, entry, sizeof(entry), offset);
+	for (uint32_t i = 0; i < STREAM_COUNT; i++)
+		w->limit.streams[i].size = size[i];
 }
 
 /* --- Output limit --- */
 
-/* Keep the head and tail of the stream, half of max_output each, and punch a hole between them, so
- * that offsets stay valid. The gap is recorded in the index first; otherwise a reader could mistake
- * the hole for zeros that the job wrote. */
-static void enforce_max_output(struct output_watch *w, uint32_t stream, uint64_t size,
-			       uint64_t slack)
+/* Punch a hole, so that offsets stay valid. The gap is recorded in the index first; otherwise a reader
+ * could mistake the hole for zeros that the job wrote. After a failure, the next check tries again. */
+static bool extend_gap(struct output_watch *w, uint32_t stream, struct output_gap wanted)
 {
-	struct output_gap *gap = &w->header.gaps[stream];
-	uint64_t retained = size - (gap->to - gap->from);
+	struct output_gap *gap = &w->limit.streams[stream].gap;
+	const struct output_gap previous = *gap;
 	uint8_t header[OUTPUT_INDEX_HEADER_SIZE];
 
-	if (w->max_output == 0 || retained <= w->max_output + slack + 2 * HOLE_ALIGNMENT)
-		return;
-	const struct output_gap previous = *gap;
-	gap->from = (w->max_output / 2 + HOLE_ALIGNMENT - 1) / HOLE_ALIGNMENT * HOLE_ALIGNMENT;
-	gap->to = (size - w->max_output / 2) / HOLE_ALIGNMENT * HOLE_ALIGNMENT;
-	must(gap->to > gap->from);
-	output_index_header_encode(&w->header, header);
-	write_index(w, header, sizeof(header), 0);
-	AUTO_FD fd = w->has_index ? open(w->paths[stream], O_WRONLY | O_CLOEXEC | O_NOFOLLOW) : -1;
+	*gap = wanted;
+	encode_header(w, header);
+	const bool is_recorded = write_index(w, header, sizeof(header), 0);
+	AUTO_FD fd = is_recorded ? open(w->paths[stream], O_WRONLY | O_CLOEXEC | O_NOFOLLOW) : -1;
 	if (fd < 0) {
-		*gap = previous; /* retry at the next check */
-		return;
+		*gap = previous;
+		return false;
 	}
-	uint64_t from = previous.to > gap->from ? previous.to : gap->from;
+	const uint64_t from = max_u64(previous.to, wanted.from);
+
 	(void)!fallocate(fd, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, (off_t)from,
-			 (off_t)(gap->to - from));
+			 (off_t)(wanted.to - from));
+	return true;
+}
+
+bool output_watch_drop(struct output_watch *w, bool has_ended, uint64_t now_us)
+{
+	bool has_grown = false;
+
+	for (uint32_t i = 0; i < STREAM_COUNT; i++) {
+		const struct output_gap wanted =
+			output_limit_next_gap(&w->limit, i, has_ended, now_us);
+
+		if (wanted.to > w->limit.streams[i].gap.to && extend_gap(w, i, wanted))
+			has_grown = true;
+	}
+	return has_grown;
 }
 
 /* --- Polling --- */
@@ -148,17 +165,18 @@ bool output_watch_check(struct output_watch *w, int inotify_fd, uint64_t now_us)
 		return false;
 	w->next_check_us = now_us + OUTPUT_INDEX_INTERVAL_US;
 	record_sizes(w, size);
-	for (uint32_t i = 0; i < STREAM_COUNT; i++)
-		enforce_max_output(w, i, size[i], w->max_output / SLACK_DIVISOR);
+	(void)output_watch_drop(w, false, now_us);
 	return true;
 }
 
-void output_watch_finish(struct output_watch *w, int inotify_fd, uint64_t size[STREAM_COUNT])
+void output_watch_finish(struct output_watch *w, int inotify_fd, uint64_t now_us,
+			 uint64_t size[STREAM_COUNT])
 {
 	/* Output that first appears at exit needs no index. */
 	if (read_sizes(w, size) && w->index.count > 0)
 		record_sizes(w, size);
 	for (uint32_t i = 0; i < STREAM_COUNT; i++)
-		enforce_max_output(w, i, size[i], 0);
+		w->limit.streams[i].size = size[i];
+	(void)output_watch_drop(w, true, now_us);
 	remove_watches(w, inotify_fd);
 }

@@ -6,7 +6,7 @@
  *
  * Every field is a 64-bit little-endian integer. The bytes between two entries were written at
  * about the time of the second. Only the last entry can still change. A gap is the range removed
- * from the middle of a stream by max_output; it is recorded before the data is removed.
+ * from the middle of a stream at its limit; it is recorded before the data is removed.
  *
  * The resolution bounds the file's size. It is OUTPUT_INDEX_INTERVAL_US while both streams grow and
  * OUTPUT_INDEX_SINGLE_STREAM_US while only one does. Both intervals double every

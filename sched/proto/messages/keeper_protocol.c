@@ -97,7 +97,8 @@ CODEC_TABLE(spawn, keeper_message,
 	    FIELDS_IF_SET(FIELD_U64(spawn.tmpdir_key)),
 	    FIELDS_IF_SET(FIELD_BOOL(spawn.is_early)),
 	    FIELDS_IF_SET(FIELD_STR(spawn.label.owner), FIELD_STR(spawn.label.name)),
-	    FIELDS_IF_SET(FIELD_BOOL(spawn.fails_in_shortage)));
+	    FIELDS_IF_SET(FIELD_BOOL(spawn.fails_in_shortage)),
+	    FIELDS_IF_SET(FIELD_U64(spawn.spool_max)));
 
 CODEC_TABLE(parts, keeper_message, FIELD_TYPE, FIELDS_ATTEMPT(attempt), FIELD_U32(part_count));
 
@@ -120,6 +121,8 @@ CODEC_TABLE(follow, keeper_message,
 	    FIELDS_ATTEMPT(attempt),
 	    FIELD_U64(follow.out_size),
 	    FIELD_U64(follow.err_size));
+
+CODEC_TABLE(hold, keeper_message, FIELD_TYPE, FIELDS_ATTEMPT(attempt), FIELDS_OUTPUT_HOLD(hold));
 
 CODEC_TABLE(running, keeper_message,
 	    FIELD_TYPE,
@@ -150,7 +153,8 @@ CODEC_TABLE(list_end, keeper_message,
 	    FIELDS_IF(has_launcher_test, FIELD_CUSTOM(list_end.launcher_test, self_test)),
 	    FIELDS_IF_SET(FIELD_STR(list_end.release)),
 	    FIELDS_IF_SET(FIELD_BOOL(list_end.starts_early)),
-	    FIELDS_IF_SET(FIELD_BOOL(list_end.sends_status)));
+	    FIELDS_IF_SET(FIELD_BOOL(list_end.sends_status)),
+	    FIELDS_IF_SET(FIELD_BOOL(list_end.holds_output)));
 
 static bool refused_needs_reason(const void *message)
 {
@@ -196,7 +200,8 @@ CODEC_TABLE(exited, keeper_message,
 	    FIELDS_IF_SET(FIELD_BOOL(exited.setup_failed)),
 	    FIELDS_IF_SET(FIELD_TEXT(exited.unpacked_directory, UNPACKED_PATH_MAX)),
 	    FIELDS_IF_SET(FIELDS_OUTPUT_GAPS(exited.gaps)),
-	    FIELDS_IF_SET(FIELDS_OUTPUT_WRITES(exited.gaps)));
+	    FIELDS_IF_SET(FIELDS_OUTPUT_WRITES(exited.gaps)),
+	    FIELDS_IF_SET(FIELD_U64(exited.dropped_bytes)));
 
 /* Returns NULL for an unknown type. */
 static const struct codec_field *find_table(enum keeper_message_type type)
@@ -225,6 +230,8 @@ static const struct codec_field *find_table(enum keeper_message_type type)
 		return attempt_only_table();
 	case KEEPER_FOLLOW:
 		return follow_table();
+	case KEEPER_HOLD:
+		return hold_table();
 	case KEEPER_RUNNING:
 	case KEEPER_SPAWNED:
 		return running_table();

@@ -17,6 +17,7 @@
  *                             <-   TIMEOUT_ANSWER, if it has a serial
  *   FOLLOW {attempt, sizes}   ->
  *                             <-   OUTPUT: it grew beyond those sizes; sent once per FOLLOW
+ *   HOLD {attempt, reader}    ->
  *
  * A frame is a 4-byte little-endian length and a body. The body is a msgpack array that starts with
  * the message type. Unknown trailing fields are skipped; an unknown type is ERR_VERSION. */
@@ -29,6 +30,7 @@
 #include "core/base/err.h"
 #include "core/base/limits.h"
 #include "sched/proto/end_reason.h"
+#include "sched/proto/exec/output_hold.h"
 #include "sched/proto/messages/worker_protocol.h"
 
 #define KEEPER_VERSION 2u
@@ -44,6 +46,7 @@ enum keeper_message_type {
 	KEEPER_FOLLOW = 6,
 	KEEPER_TIMEOUT = 7,
 	KEEPER_PARTS = 8,
+	KEEPER_HOLD = 9,
 	KEEPER_RUNNING = 10,
 	KEEPER_LIST_END = 11,
 	KEEPER_SPAWNED = 12,
@@ -68,7 +71,8 @@ struct keeper_exit {
 	uint64_t ended_wall_us;
 	uint64_t out_size;
 	uint64_t err_size;
-	const char *reason; /* "": the job ended on its own */
+	uint64_t dropped_bytes; /* of those two, that take no room on the disk */
+	const char *reason;     /* "": the job ended on its own */
 	enum end_reason end_reason;
 	enum file_fault file_fault;
 	bool setup_failed; /* its directory, devices or the like could not be prepared */
@@ -93,6 +97,7 @@ struct keeper_message {
 			bool wants_status; /* see keeper_status.h */
 		};
 		const char *problem; /* UNREACHABLE: the cause and its remedy */
+		struct output_hold hold;
 		uint32_t part_count; /* PARTS: how many have arrived (part_order.h) */
 		struct {
 			uint64_t expires_us; /* CLOCK_BOOTTIME */
@@ -133,6 +138,8 @@ struct keeper_message {
 			struct job_label label;
 			/* UPGRADE_FROM(0.6.0): at its level, a stopped job is not queued again. */
 			bool fails_in_shortage;
+			uint64_t
+				spool_max; /* for the output of all running attempts; 0: unlimited */
 		} spawn;
 		struct {
 			bool force; /* SIGKILL at once */
@@ -168,6 +175,8 @@ struct keeper_message {
 			/* UPGRADE_FROM(0.6.0): only its agent reads starts_early. */
 			bool starts_early;
 			bool sends_status; /* see keeper_status.h */
+			/* UPGRADE_FROM(0.6.0): its keeper ignores spool_max, and knows no HOLD. */
+			bool holds_output;
 		} list_end;
 		struct {
 			uint64_t out_size;

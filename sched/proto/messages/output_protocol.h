@@ -6,14 +6,14 @@
  * Gaps are skipped, and the response gives the offsets of its data. An index offset of 0 requests no
  * index, for ranges that are known to exist.
  *
- * Requests are stateless and may be pipelined, so a reader can resume through any node. */
+ * Requests may be pipelined. Each repeats all of the reader's state, so it can resume through any node. */
 #pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
 
 #include "core/base/bytes.h"
-#include "sched/proto/exec/output_index.h"
+#include "sched/proto/exec/output_hold.h"
 #include "sched/proto/messages/worker_protocol.h"
 
 #define OUTPUT_INDEX_CHUNK_MAX (512u * OUTPUT_INDEX_ENTRY_SIZE) /* index bytes per response */
@@ -40,6 +40,7 @@ struct output_request {
 	uint8_t keeps_promise; /* 0 or 1 */
 	bool takes_compressed; /* results */
 	bool is_remote;        /* the reader is on another machine, even if the request is local */
+	struct output_hold hold;
 };
 
 static inline bool output_request_wants_compression(const struct output_request *request,

@@ -47,9 +47,9 @@ static void a_bad_value_is_refused_in_one_sentence_and_changes_nothing(void **st
 	refused("slots", "-1", "slots: \"-1\" is not a number from 0 to 1024");
 	refused("slots", "99999999999999999999",
 		"slots: \"99999999999999999999\" is not a number from 0 to 1024");
-	refused("max_output", "64Xb", "max_output: \"64Xb\" is not a size from 4KiB to 1TiB");
-	refused("max_output", "2TiB", "max_output: \"2TiB\" is not a size from 4KiB to 1TiB");
-	refused("max_output", "MiB", "max_output: \"MiB\" is not a size from 4KiB to 1TiB");
+	refused("max_output", "64Xb", "max_output: \"64Xb\" is not a size from 0 to 1TiB");
+	refused("max_output", "2TiB", "max_output: \"2TiB\" is not a size from 0 to 1TiB");
+	refused("max_output", "MiB", "max_output: \"MiB\" is not a size from 0 to 1TiB");
 	refused("spread", "maybe", "spread: \"maybe\" is neither yes nor no");
 	refused("advertise_ip", "node-a", "advertise_ip: \"node-a\" is not an IP address");
 	refused("advertise_ip", "10.0.0.1:80",
@@ -155,7 +155,7 @@ static void the_defaults_are_those_of_the_design(void **state)
 	assert_int_equal(c.multicast_port, 54327);
 	assert_int_equal(c.multicast_ttl, 32);
 	assert_int_equal(c.store, CONFIG_STORE_EMBEDDED);
-	assert_int_equal(c.max_output, 64u << 20);
+	assert_int_equal(c.max_output, 0);
 	assert_int_equal(c.in_process_worker, IN_PROCESS_AUTO);
 	assert_false(c.spread);
 	assert_int_equal(c.log_level, LOG_LEVEL_INFO);
@@ -203,9 +203,10 @@ static void a_value_is_got_by_name_or_alias(void **state)
 	assert_int_equal(set("seeds", "a"), OK);
 	assert_int_equal(config_get(&c, "static_peers", value, sizeof(value)), OK);
 	assert_string_equal(value, "a");
+	assert_int_equal(set("max_output", "8192KiB"), OK);
 	assert_int_equal(config_get(&c, "max-output", value, sizeof(value)), OK);
-	assert_string_equal(value, "64MiB");
-	assert_int_equal(config_get(&c, "max_output", value, 5), ERR_TOO_BIG);
+	assert_string_equal(value, "8MiB");
+	assert_int_equal(config_get(&c, "max_output", value, 4), ERR_TOO_BIG);
 	assert_int_equal(config_get(&c, "nothing", value, sizeof(value)), ERR_NOT_FOUND);
 }
 

@@ -16,7 +16,6 @@ static void only_the_largest_output_goes(void **state)
 	struct world *w = world_make();
 
 	(void)state;
-	w->worker->max_output = 100;
 	join(w, 4);
 	for (uint8_t i = 0; i < JOB_COUNT; i++) {
 		say_order(w, anna, 4, i + 1);

@@ -1,0 +1,69 @@
+/* Applies the limits of sched/keeper/output_limit.h to the running children. While none has large
+ * output, it has no work. */
+#include "core/base/grow.h"
+#include "core/base/minmax.h"
+#include "sched/keeper/os/children_internal.h"
+
+/* To notice a hold that has lapsed, and the growth of small streams. */
+#define IDLE_CHECK_US SECOND_US
+
+void child_schedule_output_limit(struct children *c, const struct child *child)
+{
+	struct output_sharing *sharing = &c->output_sharing;
+
+	if (output_limit_is_large(&child->output.limit, sharing->spool_max))
+		sharing->due_us =
+			min_u64(sharing->due_us, sharing->checked_us + OUTPUT_INDEX_INTERVAL_US);
+}
+
+void children_hold_output(struct children *c, int32_t pid, const struct output_hold *hold,
+			  uint64_t now_us)
+{
+	struct child *child = children_find(c, pid);
+
+	if (child == NULL)
+		return;
+	output_limit_hold(&child->output.limit, hold, now_us);
+	child_schedule_output_limit(c, child);
+}
+
+static void share_spool(struct children *c, uint64_t now_us)
+{
+	struct output_sharing *sharing = &c->output_sharing;
+	struct child *child;
+	uint32_t count = 0;
+
+	LIST_FOREACH (child, &c->running, link) {
+		GROW(sharing->limits, sharing->capacity, count + 1, 16);
+		sharing->limits[count++] = &child->output.limit;
+	}
+	output_limits_share(sharing->limits, count, sharing->spool_max, now_us);
+}
+
+static void apply_limit(struct children *c, struct child *child, uint64_t now_us)
+{
+	if (output_watch_drop(&child->output, false, now_us))
+		child_schedule_output_limit(c, child); /* there may be more to drop */
+	/* A packer prints little, and must not wait for a reader. */
+	for (uint32_t i = 0; i < STREAM_COUNT && !child->is_packer; i++)
+		output_pump_allow(&child->pump, i,
+				  output_limit_allowed_size(&child->output.limit, i));
+}
+
+void children_limit_output(struct children *c, uint64_t now_us)
+{
+	struct output_sharing *sharing = &c->output_sharing;
+	struct child *child;
+
+	if (now_us < sharing->due_us)
+		return;
+	sharing->checked_us = now_us;
+	sharing->due_us = UINT64_MAX;
+	share_spool(c, now_us);
+	LIST_FOREACH (child, &c->running, link) {
+		if (!output_limit_is_large(&child->output.limit, sharing->spool_max))
+			continue;
+		sharing->due_us = min_u64(sharing->due_us, now_us + IDLE_CHECK_US);
+		apply_limit(c, child, now_us);
+	}
+}
