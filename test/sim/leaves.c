@@ -177,7 +177,8 @@ static void store_upload(struct run *r)
 		r->files[r->file_count++] = file;
 }
 
-static void store_result(struct run *r)
+/* Returns the job's worker. */
+static struct host *store_result(struct run *r)
 {
 	struct job_spec spec = {.command = BYTES("\x91\xa4work"), .replicate = one_in(r, 3)};
 	struct needed_file file = {.is_result = true};
@@ -195,6 +196,7 @@ static void store_result(struct run *r)
 	file.blob = file_checks_blob_id(
 		retention_archive((struct attempt){.job = file.job, .number = 1}), USER_UID);
 	r->files[r->file_count++] = file;
+	return host_of_id(r->s, job.worker);
 }
 
 /* --- Administrators and faults --- */
@@ -244,10 +246,19 @@ static void finish_leaves(struct run *r, uint32_t begun_count)
 	}
 }
 
+/* Mostly the one after a scheduler without room, because the others then have the only copies. */
+static uint32_t choose_first_to_leave(struct run *r)
+{
+	for (uint32_t i = 0; i < SCHEDULERS; i++)
+		if (r->s->host[i].config.files_max == NO_ROOM && !one_in(r, 4))
+			return (i + 1) % SCHEDULERS;
+	return (uint32_t)rng_below(&r->rng, SCHEDULERS);
+}
+
 /* Only one scheduler leaves if the director fails too, or the quorum could be lost for good. */
 static void leave_together(struct run *r)
 {
-	const uint32_t first = (uint32_t)rng_below(&r->rng, SCHEDULERS);
+	const uint32_t first = choose_first_to_leave(r);
 	const bool has_failover = one_in(r, 3);
 	uint32_t count = 1;
 
@@ -256,7 +267,7 @@ static void leave_together(struct run *r)
 		count++;
 	}
 	leave(r->s, &r->s->host[first]);
-	(void)sim_run(r->s, r->s->now_us + rng_below(&r->rng, one_in(r, 2) ? 3000 : SECOND_US));
+	(void)sim_run(r->s, r->s->now_us + rng_below(&r->rng, one_in(r, 4) ? SECOND_US : 3000));
 	struct host *director = check_director(r->s);
 
 	if (has_failover && director && director != &r->s->host[first]) {
@@ -268,11 +279,9 @@ static void leave_together(struct run *r)
 	finish_leaves(r, count);
 }
 
-static void crash_and_remove(struct run *r)
+static void crash_and_remove(struct run *r, struct host *h)
 {
-	struct host *h = any_host(r, 0, SCHEDULERS + WORKERS);
-
-	host_power(r->s, h);
+	host_kill(r->s, h);
 	pass_time(r, 20 * SECOND_US);
 	if (retention_client_administer(r->s, h, "remove", false)) {
 		r->removed_count++;
@@ -297,9 +306,12 @@ static void make_room(struct run *r, struct host *h)
 static void run_round(struct run *r)
 {
 	store_upload(r);
-	store_result(r);
+	struct host *worker = store_result(r);
+
+	if (r->s->broken)
+		return;
 	if (one_in(r, 3))
-		crash_and_remove(r);
+		crash_and_remove(r, one_in(r, 2) ? worker : any_host(r, 0, SCHEDULERS));
 	else
 		leave_together(r);
 	await_whole_cluster(r);
