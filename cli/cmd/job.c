@@ -458,7 +458,9 @@ static const struct command subcommands[] = {
 		.summary = "Wait for jobs to end, and exit with their exit code",
 		.description =
 			"Waits for all of them. Exits with the code of the first in the list that "
-			"did not succeed, or with 125 if that job has none or does not exist. "
+			"did not succeed, or with 125 if that job has none or does not exist. A "
+			"job with --replicate "
+			"succeeds only with its copy. "
 			"Shows progress on a terminal, and summarizes the failures of an array.",
 		.arguments = {{.name = "ID",
 			       .help = JOB_ID_HELP,

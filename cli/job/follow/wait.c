@@ -120,8 +120,7 @@ static bool handle_copy_status(void *context, uint32_t item, const struct rpc_re
 	return !status.copy_is_pending;
 }
 
-/* The jobs have ended, and their outcome is the exit code. A copy that is missing is only a warning,
- * so this fails only if it is interrupted. */
+/* Fails only if it is interrupted. Each job's own code tells of a missing copy. */
 static int wait_for_copies(struct client *c, struct awaited_job *jobs, uint32_t count,
 			   int64_t deadline_ms)
 {
@@ -142,14 +141,15 @@ static int wait_for_copies(struct client *c, struct awaited_job *jobs, uint32_t 
 }
 
 /* A job that failed may have saved nothing to copy. */
-static void warn_of_missing_copies(const struct awaited_job *jobs, uint32_t count)
+static void fail_for_missing_copy(struct awaited_job *job, bool is_late)
 {
-	for (const struct awaited_job *job = jobs; job < jobs + count; job++)
-		if (job->copy_is_pending || (job->copy_has_failed && job->code == EXIT_OK))
-			fail(EXIT_OK,
-			     "warning: the results of job %.8s are not replicated; `witan job show "
-			     "%.8s` says why",
-			     job->request.prefix, job->request.prefix);
+	if (job->code != EXIT_OK || !(job->copy_is_pending || job->copy_has_failed))
+		return;
+	snprintf(job->failure.s, sizeof(job->failure.s), "its results are not replicated");
+	job->code = fail(is_late && !job->copy_has_failed ? EXIT_TIMEOUT : EXIT_RUN_FAILED,
+			 "job %.8s has succeeded, but its results are not replicated; `witan job "
+			 "show %.8s` says why",
+			 job->request.prefix, job->request.prefix);
 }
 
 static int print_results(const struct awaited_job *jobs, uint32_t count, enum output_format format)
@@ -211,7 +211,10 @@ int wait_for_jobs(struct client *c, const char *const *jobs, uint32_t count, uin
 	live_progress_close(progress);
 	if (code == EXIT_OK)
 		code = wait_for_copies(c, awaited, count, pipeline.deadline_ms);
-	warn_of_missing_copies(awaited, count);
+	const bool is_late = timeout_ms > 0 && monotonic_ms() >= pipeline.deadline_ms;
+
+	for (uint32_t i = 0; i < count && code == EXIT_OK; i++)
+		fail_for_missing_copy(&awaited[i], is_late);
 	if (code == EXIT_OK && summarize_arrays)
 		report_failed_arrays(c, awaited, count);
 	if (code != EXIT_OK)

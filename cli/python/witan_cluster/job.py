@@ -78,7 +78,8 @@ class Job:
     def wait(self, timeout: float | None = None, *, check: bool = False) -> dict[str, Any]:
         """Return the job's state once it has ended. Raises TimeoutError, and with `check`, JobError.
 
-        Within `timeout`, it also waits until the copy for `replicate` is made, and warns if it is not.
+        Within `timeout`, it also waits until the copy for `replicate` is made. With `check`, a missing copy
+        raises too; otherwise it is a warning.
         """
         deadline = time.monotonic() + (float("inf") if timeout is None else timeout)
         while True:
@@ -89,6 +90,10 @@ class Job:
             if status["ended"] and (is_late or not replicating):
                 if check and not status["succeeded"]:
                     raise JobError(describe_failure(status), status)
+                if check and status.get("replication_failed"):
+                    raise JobError(f"job {self.id}: its results are not replicated; status() says why", status)
+                if check and replicating:
+                    raise TimeoutError(f"job {self.id} has succeeded, but its results are still being replicated")
                 # A job that failed may have saved nothing to copy.
                 if replicating or (status["succeeded"] and status.get("replication_failed")):
                     warnings.warn(f"job {self.id}: its results are not replicated; status() says why", stacklevel=2)
