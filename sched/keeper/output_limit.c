@@ -156,9 +156,10 @@ static uint64_t lasting_bytes(const struct output_limit *limit, uint32_t stream,
 }
 
 void output_limits_share(struct output_limit *const *running, uint32_t count, uint64_t spool_max,
-			 uint64_t now_us)
+			 uint64_t room, uint64_t now_us)
 {
 	const uint64_t window = window_size(spool_max);
+	const uint64_t budget = min_u64(spool_max, room);
 	struct limited_stream *largest = NULL;
 	uint64_t total = 0;
 	uint32_t large_count = 0;
@@ -174,7 +175,7 @@ void output_limits_share(struct output_limit *const *running, uint32_t count, ui
 			if (s->window == 0 && (!largest || stored_bytes(s) > stored_bytes(largest)))
 				largest = s;
 		}
-	if (spool_max > 0 && total > spool_max && largest != NULL &&
-	    stored_bytes(largest) > spool_max / large_count)
+	if (spool_max > 0 && total > budget && largest != NULL &&
+	    stored_bytes(largest) > budget / large_count)
 		largest->window = window;
 }

@@ -3,9 +3,9 @@
  * A stream is kept whole, with two exceptions, in which it keeps only its head and its tail:
  *
  * - It exceeds the job's own max_output.
- * - The output of all running attempts has exceeded spool_max, and it was above an equal share. It then
- *   gets a window for the rest of its run. Only bytes that every holding reader has got are dropped from
- *   a window. If that is not enough, the writer waits. */
+ * - The output of all running attempts has exceeded spool_max or the room on the disk, and it was above
+ *   an equal share. It then gets a window for the rest of its run. Only bytes that every holding reader has
+ *   got are dropped from a window. If that is not enough, the writer waits. */
 #pragma once
 
 #include "sched/proto/exec/output_hold.h"
@@ -47,7 +47,7 @@ uint64_t output_limit_allowed_size(const struct output_limit *limit, uint32_t st
 
 /* Whether output_limits_share() can give, or has given, one of the streams a window. */
 bool output_limit_is_large(const struct output_limit *limit, uint64_t spool_max);
-/* Give a window to the largest stream without one, if the running attempts need that. A spool_max of 0
- * is unlimited. */
+/* Give a window to the largest stream without one, if the running attempts exceed spool_max or the `room`
+ * on their disk. A spool_max of 0 is unlimited. */
 void output_limits_share(struct output_limit *const *running, uint32_t count, uint64_t spool_max,
-			 uint64_t now_us);
+			 uint64_t room, uint64_t now_us);

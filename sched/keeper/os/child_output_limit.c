@@ -27,6 +27,18 @@ void children_hold_output(struct children *c, int32_t pid, const struct output_h
 	child_schedule_output_limit(c, child);
 }
 
+/* What output can take before the disk is low. It is not measured again while output is large, so that
+ * no output is cut because something else fills the disk later. */
+static uint64_t disk_room(const struct children *c)
+{
+	const struct disk_level level = c->disks.sample.levels[DISK_OF_DATA][RESOURCE_BYTES];
+
+	if (level.total == 0)
+		return UINT64_MAX;
+	return level.free -
+	       min_u64(level.free, disk_threshold(RESOURCE_BYTES, level.total, DISK_IS_LOW));
+}
+
 static void share_spool(struct children *c, uint64_t now_us)
 {
 	struct output_sharing *sharing = &c->output_sharing;
@@ -37,7 +49,9 @@ static void share_spool(struct children *c, uint64_t now_us)
 		GROW(sharing->limits, sharing->capacity, count + 1, 16);
 		sharing->limits[count++] = &child->output.limit;
 	}
-	output_limits_share(sharing->limits, count, sharing->spool_max, now_us);
+	if (!sharing->has_large_output)
+		sharing->room = disk_room(c);
+	output_limits_share(sharing->limits, count, sharing->spool_max, sharing->room, now_us);
 }
 
 static void apply_limit(struct children *c, struct child *child, uint64_t now_us)
@@ -60,10 +74,12 @@ void children_limit_output(struct children *c, uint64_t now_us)
 	sharing->checked_us = now_us;
 	sharing->due_us = UINT64_MAX;
 	share_spool(c, now_us);
+	sharing->has_large_output = false;
 	LIST_FOREACH (child, &c->running, link) {
 		if (!output_limit_is_large(&child->output.limit, sharing->spool_max))
 			continue;
 		sharing->due_us = min_u64(sharing->due_us, now_us + IDLE_CHECK_US);
+		sharing->has_large_output = true;
 		apply_limit(c, child, now_us);
 	}
 }

@@ -159,6 +159,8 @@ struct survivors {
 
 struct output_sharing {
 	uint64_t spool_max; /* as the latest spawn gave it */
+	bool has_large_output;
+	uint64_t room; /* on the disk, when the first output became large */
 	uint64_t checked_us, due_us;
 	struct output_limit **limits; /* scratch */
 	uint32_t capacity;

@@ -249,7 +249,7 @@ static void make_gaps(struct world *w, bool has_ended)
 	struct output_index_header header;
 	uint8_t encoded[OUTPUT_INDEX_HEADER_SIZE];
 
-	output_limits_share(running, 2, SPOOL_MAX, w->now_us);
+	output_limits_share(running, 2, SPOOL_MAX, UINT64_MAX, w->now_us);
 	for (uint32_t i = 0; i < STREAM_COUNT; i++) {
 		w->endless.streams[i].gap = output_limit_next_gap(&w->endless, i, false, w->now_us);
 		header.gaps[i] = output_limit_next_gap(&w->limit, i, has_ended, w->now_us);
