@@ -434,6 +434,7 @@ void disk_effect(struct sim *s, struct host *h, const struct effect *e)
 	struct lane *l = &h->files->lane[lane];
 
 	must(strlen(e->disk.file) < NAME_ROOM);
+	h->syncs += !e->disk.lazy && e->kind != EFFECT_READ && e->kind != EFFECT_APPEND;
 	if (l->count == l->room) {
 		l->room = l->room ? l->room * 2 : 16;
 		l->op = realloc(l->op, l->room * sizeof(*l->op));

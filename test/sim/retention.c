@@ -1,6 +1,6 @@
 /* Each seed draws a subset of the actions below, and applies random ones to a cluster with a small
- * spool, a short history and a short output_keep_s. The model is told only what the users did, and
- * when their jobs ended. Results that it calls alive must be fetched with the right bytes, and those
+ * spool, a short history and, in even seeds, a short output_keep_s. The model is told only what the users did, and
+ * when their jobs ended. Results that it calls needed must be fetched with the right bytes, and those
  * that it calls freed must not keep other jobs waiting. */
 #include "test/sim/retention.h"
 
@@ -9,6 +9,7 @@
 #include "core/base/must.h"
 #include "test/sim/database.h"
 #include "test/sim/retention_checks.h"
+#include "test/sim/retention_cost.h"
 #include "test/sim/retention_interim.h"
 #include "test/sim/retention_rounds.h"
 
@@ -16,6 +17,7 @@
 #define ROUNDS                 4u
 #define ROUND_ACTIONS          40u
 #define INTERIM_ACTIONS        80u
+#define HOUR_US                (3600 * SECOND_US)
 #define NEVER_US               (UINT64_MAX / 2)
 
 #define EVENT_TEXT(name, text) text,
@@ -28,14 +30,14 @@ static bool one_in(uint64_t count)
 
 /* --- Users --- */
 
-/* A random job with alive results, or -1. */
-static int pick_alive(struct sim *s)
+/* A random job with needed results, or -1. */
+static int pick_needed(struct sim *s)
 {
 	int picked = -1;
 	uint64_t count = 0;
 
 	for (int number = 0; number < history.job_count; number++)
-		if (history_verdict(s, number) == MODEL_ALIVE &&
+		if (history_verdict(s, number) == MODEL_NEEDED &&
 		    !history.jobs[number].is_neglected && one_in(++count))
 			picked = number;
 	return picked;
@@ -67,7 +69,7 @@ static void submit(struct sim *s, struct user_job job)
 	history_watch_jobs(s);
 	history.watched_position = 0; /* the new job may have ended already */
 	if (id_is_none(job.id)) {
-		if (job.input == MODEL_NO_INPUT || history_verdict(s, job.input) == MODEL_ALIVE)
+		if (job.input == MODEL_NO_INPUT || history_verdict(s, job.input) == MODEL_NEEDED)
 			sim_break(s, "a job is accepted", "%s",
 				  job.input == MODEL_NO_INPUT ? "" : history.jobs[job.input].story);
 		return;
@@ -95,7 +97,7 @@ static void submit_producers(struct sim *s)
 
 static void submit_dependent(struct sim *s, struct user_job job)
 {
-	job.input = pick_alive(s);
+	job.input = pick_needed(s);
 	if (job.input < 0 || !history.jobs[job.input].has_succeeded)
 		return;
 	if (history.has_small_store)
@@ -181,50 +183,63 @@ static void download_job(struct sim *s, int number, enum download_kind kind, enu
 	if (number < 0)
 		return;
 	const uint32_t uid = event == SEEN_FOREIGN ? ADMIN_UID : history.jobs[number].uid;
+	const double started_s = (double)s->now_us / SECOND_US;
 	const bool is_whole = history_download(s, number, uid, kind) == DOWNLOAD_COMPLETE;
 
 	if (is_whole && kind == DOWNLOAD_OLD_PARTIAL)
 		event = SEEN_OLD_COMPLETE; /* it had only one block */
-	model_download(number, (int)uid,
-		       is_whole && kind != DOWNLOAD_FAILED && kind != DOWNLOAD_PARTIAL);
+	if (is_whole && kind == DOWNLOAD_SENT)
+		model_read(number, (int)uid, MODEL_READ_SENT, started_s);
+	else if (is_whole && kind == DOWNLOAD_READ)
+		model_read(number, (int)uid, MODEL_READ_UNCONFIRMED, started_s);
+	else if (kind != DOWNLOAD_FAILED && kind != DOWNLOAD_PARTIAL)
+		model_download(number, (int)uid, is_whole);
 	events_seen[event]++;
 	history_note(s, number, event_texts[event]);
 }
 
 static void download_and_confirm(struct sim *s)
 {
-	download_job(s, pick_alive(s), DOWNLOAD_CONFIRMED, SEEN_CONFIRMED);
+	download_job(s, pick_needed(s), DOWNLOAD_CONFIRMED, SEEN_CONFIRMED);
 }
 
 static void download_as_admin(struct sim *s)
 {
-	download_job(s, pick_alive(s), DOWNLOAD_CONFIRMED, SEEN_FOREIGN);
+	download_job(s, pick_needed(s), DOWNLOAD_CONFIRMED, SEEN_FOREIGN);
 }
 
 static void download_without_confirming(struct sim *s)
 {
 	if (one_in(2))
-		download_job(s, pick_alive(s), DOWNLOAD_FAILED, SEEN_UNWRITTEN);
+		download_job(s, pick_needed(s), DOWNLOAD_FAILED, SEEN_UNWRITTEN);
 	else
-		download_job(s, pick_alive(s), DOWNLOAD_PARTIAL, SEEN_PARTIAL);
+		download_job(s, pick_needed(s), DOWNLOAD_PARTIAL, SEEN_PARTIAL);
+}
+
+static void read_through_api(struct sim *s)
+{
+	if (one_in(2))
+		download_job(s, pick_needed(s), DOWNLOAD_SENT, SEEN_SENT);
+	else
+		download_job(s, pick_needed(s), DOWNLOAD_READ, SEEN_READ);
 }
 
 static void download_with_old_client(struct sim *s)
 {
 	if (one_in(3))
-		download_job(s, pick_alive(s), DOWNLOAD_OLD_COMPLETE, SEEN_OLD_COMPLETE);
+		download_job(s, pick_needed(s), DOWNLOAD_OLD_COMPLETE, SEEN_OLD_COMPLETE);
 	else
-		download_job(s, pick_alive(s), DOWNLOAD_OLD_PARTIAL, SEEN_OLD_PARTIAL);
+		download_job(s, pick_needed(s), DOWNLOAD_OLD_PARTIAL, SEEN_OLD_PARTIAL);
 }
 
 static void delete_results(struct sim *s)
 {
-	const int number = pick_alive(s);
+	const int number = pick_needed(s);
 
 	if (number < 0)
 		return;
 	const struct user_job *job = &history.jobs[number];
-	const bool was_needed = model_is_needed(number);
+	const bool was_needed = model_is_input(number);
 	const bool is_deleted = retention_client_delete(s, job->uid, job->id);
 
 	history_watch_jobs(s);
@@ -234,7 +249,7 @@ static void delete_results(struct sim *s)
 	events_seen[SEEN_DELETE_REFUSED] += !is_deleted && was_needed;
 	history_note(s, number, is_deleted ? "deleted" : "not deleted");
 	if (!is_deleted && !was_needed && !job->has_failed_dependent &&
-	    history_verdict(s, number) == MODEL_ALIVE)
+	    history_verdict(s, number) == MODEL_NEEDED)
 		history_fail(s, "an owner can delete results", number, "refused");
 }
 
@@ -393,9 +408,10 @@ static void lose_disk(struct sim *s)
 		struct user_job *job = &history.jobs[number];
 		const enum model_verdict verdict = history_verdict(s, number);
 
-		job->is_reported_replicated = job->may_be_copied &&
-					      (verdict == MODEL_ALIVE || verdict == MODEL_COPIED) &&
-					      retention_client_is_replicated(s, job->id);
+		job->is_reported_replicated =
+			job->may_be_copied &&
+			(verdict == MODEL_NEEDED || verdict == MODEL_COPIED) &&
+			retention_client_is_replicated(s, job->id);
 	}
 	host_power(s, h);
 	for (uint32_t i = 0; i < 20; i++) {
@@ -419,6 +435,8 @@ static void restart(struct sim *s, struct host *h)
 {
 	const bool cuts_power = one_in(2);
 
+	if (h < &s->host[SCHEDULERS])
+		model_interrupt((double)s->now_us / SECOND_US, (double)s->now_us / SECOND_US);
 	events_seen[cuts_power ? SEEN_POWER_CUT : SEEN_RESTARTED]++;
 	if (cuts_power)
 		host_power(s, h);
@@ -459,6 +477,30 @@ static void kill_director(struct sim *s)
 	restart(s, director);
 }
 
+/* For longer than output_keep_s. The machines return with clocks that are `error_us` ahead. */
+static void switch_cluster_off(struct sim *s, uint64_t error_us)
+{
+	const uint64_t from_us = s->now_us, to_us = from_us + 2 * KEEP_S * SECOND_US;
+
+	history_watch_jobs(s);
+	for (uint32_t i = 0; i < HOSTS - 1; i++)
+		host_power(s, &s->host[i]);
+	(void)sim_run(s, to_us);
+	model_interrupt((double)from_us / SECOND_US, (double)to_us / SECOND_US);
+	for (uint32_t i = 0; i < HOSTS; i++)
+		s->host[i].wall_offset_us = error_us;
+	for (uint32_t i = 0; i < HOSTS - 1; i++)
+		host_start(s, &s->host[i]);
+	events_seen[SEEN_OUTAGE]++;
+	history_await_members(s);
+}
+
+static void interrupt_cluster(struct sim *s)
+{
+	if (one_in(2))
+		switch_cluster_off(s, 0);
+}
+
 /* --- Histories --- */
 
 struct action {
@@ -472,6 +514,7 @@ static const struct action result_actions[] = {
 	{download_and_confirm, 8, false},
 	{download_as_admin, 2, true},
 	{download_without_confirming, 6, true},
+	{read_through_api, 4, true},
 	{download_with_old_client, 6, true},
 	{delete_results, 3, true},
 	{take_all_files, 3, true},
@@ -486,6 +529,7 @@ static const struct action result_actions[] = {
 	{lose_disk, 1, true},
 	{restart_any, 3, true},
 	{kill_director, 2, true},
+	{interrupt_cluster, 1, true},
 	{0},
 };
 
@@ -523,6 +567,7 @@ static void apply_any_action(struct sim *s, const struct action *actions)
 	picked->apply(s);
 	/* Short pauses let the next action meet the messages of this one. */
 	history_pass_time(s, rng_below(&history.rng, one_in(2) ? 20000 : 2 * SECOND_US));
+	history_check_disks(s);
 }
 
 /* Nobody fetches anything, so waiting jobs can start only as results expire. */
@@ -530,11 +575,26 @@ static void let_results_expire(struct sim *s)
 {
 	for (int number = 0; number < history.job_count; number++)
 		events_seen[SEEN_EXPIRED] +=
-			history_verdict(s, number) == MODEL_ALIVE && !model_is_needed(number);
+			history_verdict(s, number) == MODEL_NEEDED && !model_is_input(number);
 	for (uint32_t i = 0; i < 4 && !s->broken; i++) {
 		history_pass_time(s, KEEP_S * SECOND_US / 4);
 		history_check_cluster(s);
 	}
+}
+
+/* Results without a term outlast it. */
+static void let_short_terms_end(struct sim *s)
+{
+	const int number = pick_needed(s);
+
+	download_job(s, number, DOWNLOAD_SENT, SEEN_SENT);
+	for (uint32_t i = 0; i < 4 && !s->broken; i++) {
+		history_pass_time(s, HOUR_US / 4);
+		history_check_cluster(s);
+	}
+	history_pass_time(s, 2 * GRACE_US);
+	history_check_cluster(s);
+	events_seen[SEEN_TERM_ENDED] += number >= 0 && history_verdict(s, number) == MODEL_CACHE;
 }
 
 static void start_cluster(struct sim *s, const struct scenario *scenario)
@@ -546,7 +606,7 @@ static void start_cluster(struct sim *s, const struct scenario *scenario)
 		struct config *config = &s->host[i].config;
 
 		config->slots = SLOTS;
-		config->output_keep_s = KEEP_S;
+		config->output_keep_s = history.keep_s;
 		config->spool_max = SPOOL_MAX;
 		if (history.has_short_history)
 			config->history_jobs = config->history_failed_jobs = HISTORY_JOBS;
@@ -569,7 +629,24 @@ static void run_random_history(struct sim *s)
 		fill_spools(s);
 		history_check_cluster(s);
 	}
-	let_results_expire(s);
+	retention_cost_check(s);
+	if (history.keep_s > 0)
+		let_results_expire(s);
+}
+
+/* No job ends after the clocks have gone wrong, so the model can go on taking times from records. */
+static void run_outage(struct sim *s)
+{
+	retention_cost_check(s);
+	submit_producers(s);
+	history_check_cluster(s);
+	switch_cluster_off(s, 30 * 24 * HOUR_US);
+	history_pass_time(s, 30 * SECOND_US);
+	history_check_cluster(s);
+	if (history.keep_s > 0)
+		let_results_expire(s);
+	else
+		let_short_terms_end(s);
 }
 
 static void run_interim_history(struct sim *s)
@@ -587,6 +664,9 @@ static const struct scenario scenarios[] = {
 	{run_interim_history, interim_actions, ARCHIVES_SMALL, 512u << 10, 128u << 10},
 };
 
+static const struct scenario outage = {run_outage, result_actions, ARCHIVES_SMALL, 0,
+				       RESULTS_BLOCK_SIZE};
+
 static bool run_scenario(const struct scenario *scenario, uint64_t seed, const char *store,
 			 bool loud)
 {
@@ -596,7 +676,8 @@ static bool run_scenario(const struct scenario *scenario, uint64_t seed, const c
 	s->checks_retention = true;
 	if (store && !sim_database_open(s, store))
 		sim_break(s, "the store is known", "%s", store);
-	model_reset(KEEP_S);
+	history.keep_s = seed % 2 == 0 ? KEEP_S : 0;
+	model_reset(history.keep_s);
 	rng_init(&history.rng, ~seed);
 	history.job_count = 0;
 	history.watched_position = 0;
@@ -624,7 +705,8 @@ static bool run_seed(uint64_t seed, const char *store, bool loud)
 	for (size_t i = 0; i < sizeof(scenarios) / sizeof(*scenarios); i++)
 		if (!run_scenario(&scenarios[i], seed, store, loud))
 			return false;
-	return true;
+	/* It takes long and varies little, so ten seeds have it once for each output_keep_s. */
+	return seed % 10 < 8 || run_scenario(&outage, seed, store, loud);
 }
 
 bool retention_run(uint64_t first_seed, uint64_t seed_count, const char *store, bool loud)

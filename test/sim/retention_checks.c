@@ -3,7 +3,11 @@
 #include <inttypes.h>
 
 #include "core/base/minmax.h"
+#include "net/node/internal.h"
+#include "sched/api/problem.h"
+#include "sched/director/director.h"
 #include "sched/job/arrays/array.h"
+#include "sched/job/records/result_copy.h"
 #include "sched/proto/exec/spool_path.h"
 #include "test/sim/retention_interim.h"
 
@@ -64,7 +68,7 @@ static void count_dependent(struct sim *s, const struct user_job *job)
 	}
 }
 
-/* Results that are alive now were so at the assignment too, if their job had ended by then. */
+/* Results that are needed now were so at the assignment too, if their job had ended by then. */
 static void check_had_quota(struct sim *s, int number, const struct job *record)
 {
 	uint64_t own = 0, total = 0;
@@ -72,7 +76,7 @@ static void check_had_quota(struct sim *s, int number, const struct job *record)
 	for (int other = 0; other < history.job_count; other++) {
 		const struct user_job *job = &history.jobs[other];
 
-		if (history_verdict(s, other) != MODEL_ALIVE || job->may_be_copied ||
+		if (history_verdict(s, other) != MODEL_NEEDED || job->may_be_copied ||
 		    WALL_BASE_US + job->ended_us + SECOND_US > record->assigned_us)
 			continue;
 		for (uint32_t i = 0; i < job->archive_count; i++) {
@@ -173,6 +177,49 @@ void history_pass_time(struct sim *s, uint64_t duration_us)
 
 /* --- Checks --- */
 
+/* True if there is no director to say which blob the copy is. */
+static bool may_have_copy(struct sim *s, struct attempt attempt)
+{
+	const struct host *director = check_director(s);
+	struct result_copy copy;
+
+	if (!director)
+		return true;
+	if (!result_copy_find(store_map(director->node->store), attempt, &copy))
+		return false;
+	for (uint32_t i = 0; i < SCHEDULERS; i++)
+		if (files_have(s->host[i].files, blob_id_path(&copy.blob).s))
+			return true;
+	return false;
+}
+
+static bool is_deleted_by_worker(struct sim *s, struct id id)
+{
+	struct job record;
+
+	if (!truth_job(s, id, &record))
+		return false;
+	const struct host *worker = host_of_id(s, record.worker);
+	const struct attempt attempt = job_attempt(&record);
+
+	return worker && !files_have(worker->files, spool_path(attempt, RESULTS_FILE).s) &&
+	       !may_have_copy(s, attempt);
+}
+
+void history_check_disks(struct sim *s)
+{
+	for (int number = 0; number < history.job_count; number++) {
+		const struct user_job *job = &history.jobs[number];
+
+		if (job->has_checkpoint || history_verdict(s, number) != MODEL_NEEDED)
+			continue;
+		for (uint32_t i = 0; i < job->archive_count; i++)
+			if (is_deleted_by_worker(s, archive_job(job, i)))
+				history_fail(s, "no worker deletes a needed file", number,
+					     "it is gone");
+	}
+}
+
 static bool must_be_fetchable(const struct sim *s, int number)
 {
 	const struct user_job *job = &history.jobs[number];
@@ -180,7 +227,7 @@ static bool must_be_fetchable(const struct sim *s, int number)
 
 	if (history_verdict(s, number) == MODEL_COPIED)
 		return truth_job(s, job->id, &record);
-	return history_verdict(s, number) == MODEL_ALIVE;
+	return history_verdict(s, number) == MODEL_NEEDED;
 }
 
 enum download_result history_download(struct sim *s, int number, uint32_t uid,
@@ -194,9 +241,9 @@ enum download_result history_download(struct sim *s, int number, uint32_t uid,
 
 	history_watch_jobs(s);
 	if (result == DOWNLOAD_NO_JOB && must_be_fetchable(s, number))
-		history_fail(s, "the record of alive results stays", number, "no such job");
+		history_fail(s, "the record of needed results stays", number, "no such job");
 	if (result == DOWNLOAD_NO_FILES && must_be_fetchable(s, number))
-		history_fail(s, "alive results can be fetched", number,
+		history_fail(s, "needed results can be fetched", number,
 			     host_of_id(s, job->workers[0]) ? "no files"
 							    : "no files, and no worker");
 	return result;
@@ -240,13 +287,13 @@ static void check_quota_is_freed(struct sim *s, int number)
 	events_seen[SEEN_FREED]++;
 }
 
-static void check_alive_results(struct sim *s)
+static void check_needed_results(struct sim *s)
 {
 	for (int number = 0; number < history.job_count && !s->broken; number++) {
 		const struct user_job *job = &history.jobs[number];
 		const bool is_copy = history_verdict(s, number) == MODEL_COPIED;
 
-		if (history_verdict(s, number) == MODEL_FREED) {
+		if (history_verdict(s, number) == MODEL_CACHE) {
 			check_quota_is_freed(s, number);
 			count_freed(s, number);
 		}
@@ -279,7 +326,7 @@ static struct held_bytes count_held_bytes(struct sim *s, const struct host *work
 		const enum model_verdict state = history_verdict(s, number);
 		const bool is_uncopied = state == MODEL_COPIED && history.has_small_store;
 
-		if ((job->uid == uid) != is_own || state == MODEL_FREED ||
+		if ((job->uid == uid) != is_own || state == MODEL_CACHE ||
 		    (state == MODEL_COPIED && !is_uncopied))
 			continue;
 		for (uint32_t i = 0; i < job->archive_count; i++) {
@@ -289,7 +336,7 @@ static struct held_bytes count_held_bytes(struct sim *s, const struct host *work
 			    !id_equal(record.worker, worker->identity.id))
 				continue;
 			held.max += record.attempt * (retention_archive_size(id) + OVERHEAD);
-			if (state == MODEL_ALIVE && !job->may_be_copied && record.attempt == 1)
+			if (state == MODEL_NEEDED && !job->may_be_copied && record.attempt == 1)
 				held.min += retention_archive_size(id);
 		}
 	}
@@ -310,7 +357,7 @@ bool history_has_quota(struct sim *s, uint32_t uid)
 }
 
 /* Jobs that had started when the quota filled may exceed it. */
-static void check_promise_is_bounded(struct sim *s)
+static void check_need_is_bounded(struct sim *s)
 {
 	for (uint32_t i = 0; i < WORKERS * OWNERS; i++) {
 		const struct host *worker = &s->host[SCHEDULERS + i / OWNERS];
@@ -373,6 +420,85 @@ static void check_jobs_start(struct sim *s)
 	}
 }
 
+static bool may_hold_results(const struct sim *s, uint32_t uid)
+{
+	for (int number = 0; number < history.job_count; number++) {
+		const enum model_verdict verdict = history_verdict(s, number);
+
+		if (history.jobs[number].uid == uid && verdict != MODEL_NOT_ENDED &&
+		    verdict != MODEL_CACHE)
+			return true;
+	}
+	return false;
+}
+
+static bool names_owner(const char *text, uint32_t uid)
+{
+	char name[16];
+
+	snprintf(name, sizeof(name), "uid %u", uid);
+	return strstr(text, name) || (uid == ADMIN_UID && strstr(text, "root"));
+}
+
+static bool names_owner_with_results(const struct sim *s, const struct problem *problem,
+				     uint32_t waiting_uid)
+{
+	const uint32_t uids[] = {ADMIN_UID, FIRST_UID, FIRST_UID + 1};
+
+	if (strstr(problem->detail, "the owner's"))
+		return may_hold_results(s, waiting_uid);
+	for (size_t i = 0; i < sizeof(uids) / sizeof(*uids); i++) {
+		if (names_owner(problem->detail, uids[i]) && may_hold_results(s, uids[i])) {
+			events_seen[SEEN_NAMED_OTHER] += uids[i] != waiting_uid;
+			return true;
+		}
+	}
+	return false;
+}
+
+static bool is_wait_explained(struct sim *s, uint32_t uid)
+{
+	const struct host *director = check_director(s);
+	AUTO_PROBLEMS problems = {0};
+
+	if (director)
+		director_list_problems(director->node->director, &problems);
+	problem_list_finish(&problems);
+	for (uint32_t i = 0; i < problems.count; i++) {
+		const struct problem *problem = &problems.items[i];
+
+		if (!names_owner(problem->subject, uid))
+			continue;
+		if (problem->kind == PROBLEM_NO_WORKER)
+			return true;
+		if (problem->kind == PROBLEM_RESULTS_FULL &&
+		    names_owner_with_results(s, problem, uid)) {
+			events_seen[SEEN_NAMED]++;
+			return true;
+		}
+	}
+	return false;
+}
+
+static void check_waits_are_explained(struct sim *s)
+{
+	struct job record;
+
+	for (int number = 0; number < history.job_count; number++) {
+		const struct user_job *job = &history.jobs[number];
+		const uint64_t deadline_us = s->now_us + GRACE_US;
+
+		while (!s->broken && is_ready(s, job) && truth_job(s, job->id, &record) &&
+		       record.state == JOB_QUEUED && !is_wait_explained(s, job->uid)) {
+			if (s->now_us > deadline_us)
+				history_fail(s,
+					     "a job starts, or a problem names who can make room",
+					     number, record.reason);
+			history_pass_time(s, SECOND_US);
+		}
+	}
+}
+
 void history_await_members(struct sim *s)
 {
 	const uint64_t deadline_us = s->now_us + GRACE_US;
@@ -385,6 +511,8 @@ void history_check_cluster(struct sim *s)
 {
 	history_await_members(s);
 	check_jobs_start(s);
-	check_promise_is_bounded(s);
-	check_alive_results(s);
+	check_waits_are_explained(s);
+	check_need_is_bounded(s);
+	history_check_disks(s);
+	check_needed_results(s);
 }

@@ -30,6 +30,8 @@
 	X(RETRIED, "... and were retried")                                                         \
 	X(CONFIRMED, "confirmed downloads")                                                        \
 	X(FOREIGN, "complete downloads by an administrator")                                       \
+	X(SENT, "plain downloads through the API")                                                 \
+	X(READ, "reads without a confirmation")                                                    \
 	X(UNWRITTEN, "downloads that were not written")                                            \
 	X(PARTIAL, "partial downloads")                                                            \
 	X(OLD_COMPLETE, "complete downloads by released clients")                                  \
@@ -46,6 +48,9 @@
 	X(EVICTED, "freed results evicted before their time")                                      \
 	X(WAITED, "jobs that waited for a quota")                                                  \
 	X(RESUMED, "... and started later")                                                        \
+	X(NAMED, "checks: problems that name an owner who can make room")                          \
+	X(NAMED_OTHER, "... for another owner's job")                                              \
+	X(TERM_ENDED, "terms of plain downloads that ended")                                       \
 	X(EXPIRED, "results that expired unconfirmed")                                             \
 	X(DRAINED, "drains")                                                                       \
 	X(LEFT, "workers that left")                                                               \
@@ -55,12 +60,13 @@
 	X(RESTARTED, "killed agents")                                                              \
 	X(POWER_CUT, "power cuts")                                                                 \
 	X(FAILOVER, "killed directors")                                                            \
+	X(OUTAGE, "outages of the whole cluster")                                                  \
 	X(DISK_LOST, "lost disks")                                                                 \
 	X(ROUND, "rounds of an array that exceeds the quota")                                      \
 	X(ROUND_FILLED_STATE, "... by its records")                                                \
 	X(ROUND_AFTER_PRUNING, "... fetched after elements had left the history")                  \
-	X(FETCHED, "checks: alive results fetched")                                                \
-	X(FETCHED_LATE, "... after output_keep_s, for a dependent")                                \
+	X(FETCHED, "checks: needed results fetched")                                               \
+	X(FETCHED_LATE, "... later than a short output_keep_s")                                    \
 	X(FETCHED_MOVED, "... after their worker was gone")                                        \
 	X(FREED, "checks: freed results that use no quota")                                        \
 	X(FETCHED_COPY, "checks: confirmed copies fetched")                                        \
@@ -113,6 +119,7 @@ struct retention_history {
 	uint32_t enabled_actions; /* a bit for each */
 	bool has_small_store;     /* the schedulers have no room for copies */
 	bool has_short_history;
+	uint32_t keep_s;           /* the nodes' output_keep_s */
 	uint64_t watched_position; /* in the log */
 	struct rng rng;
 };
@@ -128,10 +135,12 @@ void history_watch_jobs(struct sim *s);
 void history_pass_time(struct sim *s, uint64_t duration_us);
 void history_await_members(struct sim *s);
 void history_excuse_if_lost(struct sim *s, int number, struct id lost_worker);
-/* Fails if the model calls the results alive, and they are not there. */
+/* Fails if the model calls the results needed, and they are not there. */
 enum download_result history_download(struct sim *s, int number, uint32_t uid,
 				      enum download_kind kind);
 /* Whether, by the model, some worker has room for this owner. */
 bool history_has_quota(struct sim *s, uint32_t uid);
+/* No worker has deleted a needed archive, unless a scheduler has its copy. */
+void history_check_disks(struct sim *s);
 /* Wait for the jobs that can run, and make all checks. */
 void history_check_cluster(struct sim *s);

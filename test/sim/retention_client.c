@@ -205,9 +205,8 @@ bool retention_client_upload(struct sim *s, uint32_t uid, struct bytes content)
 }
 
 static bool release(struct sim *s, uint32_t uid, struct id job, enum rpc_method method,
-		    uint64_t receipt)
+		    struct results_release_request request)
 {
-	struct results_release_request request = {.receipt = receipt};
 	struct bytes body;
 
 	id_format(job, request.prefix);
@@ -217,7 +216,7 @@ static bool release(struct sim *s, uint32_t uid, struct id job, enum rpc_method 
 
 bool retention_client_delete(struct sim *s, uint32_t uid, struct id job)
 {
-	return release(s, uid, job, RPC_RESULTS_DELETE, 0);
+	return release(s, uid, job, RPC_RESULTS_DELETE, (struct results_release_request){0});
 }
 
 bool retention_client_administer(struct sim *s, const struct host *worker, const char *action,
@@ -322,6 +321,20 @@ static enum download_result read_archive(struct sim *s, uint32_t uid,
 	return result;
 }
 
+static void report_download(struct sim *s, uint32_t uid, struct id job, enum download_kind kind,
+			    uint64_t receipt)
+{
+	struct results_release_request request = {.receipt = receipt};
+
+	if (kind == DOWNLOAD_SENT)
+		request.read = RESULTS_SENT;
+	else if (kind == DOWNLOAD_READ)
+		request.read = RESULTS_UNCONFIRMED;
+	else if (kind != DOWNLOAD_CONFIRMED)
+		return;
+	(void)release(s, uid, job, RPC_RESULTS_CONFIRM, request);
+}
+
 enum download_result retention_client_download(struct sim *s, uint32_t uid, struct id job,
 					       uint32_t archive_count, enum download_kind kind)
 {
@@ -348,8 +361,8 @@ enum download_result retention_client_download(struct sim *s, uint32_t uid, stru
 		if (result != DOWNLOAD_COMPLETE)
 			return result;
 	}
-	if (kind == DOWNLOAD_CONFIRMED && page.receipt != 0)
-		(void)release(s, uid, job, RPC_RESULTS_CONFIRM, page.receipt);
+	if (page.receipt != 0)
+		report_download(s, uid, job, kind, page.receipt);
 	return DOWNLOAD_COMPLETE;
 }
 
@@ -399,6 +412,6 @@ enum download_result retention_client_download_array(struct sim *s, uint32_t uid
 		}
 		request.cursor = page.cursor;
 	} while (request.cursor != 0);
-	(void)release(s, uid, job, RPC_RESULTS_CONFIRM, page.receipt);
+	report_download(s, uid, job, DOWNLOAD_CONFIRMED, page.receipt);
 	return DOWNLOAD_COMPLETE;
 }

@@ -9,6 +9,8 @@
 
 enum download_kind {
 	DOWNLOAD_CONFIRMED,    /* writes everything, and confirms that */
+	DOWNLOAD_SENT,         /* a plain GET */
+	DOWNLOAD_READ,         /* a GET with confirm=false */
 	DOWNLOAD_FAILED,       /* reads everything, but cannot write it */
 	DOWNLOAD_PARTIAL,      /* reads one block */
 	DOWNLOAD_OLD_COMPLETE, /* a released client, which knows no confirmation */

@@ -2,6 +2,20 @@
 
 #include <assert.h>
 
+#define HOUR_S 3600.0
+#define WEEK_S (7 * 24 * HOUR_S)
+/* A new director may take this long to serve, and to make up for the time that was not stored. */
+#define INTERRUPTION_S    90.0
+#define INTERRUPTIONS_MAX 4096
+
+struct term {
+	double begins_at, length_s; /* the length is 0 if there is none */
+};
+
+struct interruption {
+	double from, to;
+};
+
 struct model_job {
 	int owner;
 	bool replicate;
@@ -11,17 +25,19 @@ struct model_job {
 	bool is_running, has_saved; /* only with a checkpoint */
 	bool has_ended;
 	enum model_outcome outcome;
-	double ended_at;
+	struct term term;
 	bool is_confirmed, is_deleted, is_lost;
 };
 
 static struct model_job jobs[MODEL_JOBS_MAX];
 static int job_count;
 static double keep_s;
+static struct interruption interruptions[INTERRUPTIONS_MAX];
+static int interruption_count;
 
 void model_reset(double output_keep_s)
 {
-	job_count = 0;
+	job_count = interruption_count = 0;
 	keep_s = output_keep_s;
 }
 
@@ -41,15 +57,52 @@ void model_download(int job, int user, bool is_complete)
 		jobs[job].is_confirmed = true;
 }
 
+void model_interrupt(double from, double to)
+{
+	assert(interruption_count < INTERRUPTIONS_MAX);
+	interruptions[interruption_count++] = (struct interruption){from, to};
+}
+
+/* Negative once the term has ended, if each interruption has cost `cost_s` more than it lasted. */
+static double time_left_s(struct term term, double now, double cost_s)
+{
+	double left_s = term.length_s - (now - term.begins_at);
+
+	for (int i = 0; i < interruption_count; i++)
+		if (interruptions[i].to >= term.begins_at)
+			left_s += interruptions[i].to - interruptions[i].from + cost_s;
+	return left_s;
+}
+
+void model_read(int job, int user, enum model_read read, double now)
+{
+	struct model_job *it = &jobs[job];
+
+	if (user != it->owner)
+		return;
+	if (read == MODEL_READ_SENT &&
+	    (!model_has_term(job) || time_left_s(it->term, now, 0) > HOUR_S))
+		it->term = (struct term){now, HOUR_S};
+	else if (!model_has_term(job))
+		it->term = (struct term){now, WEEK_S};
+}
+
+bool model_has_term(int job)
+{
+	return jobs[job].term.length_s > 0;
+}
+
 void model_end(int job, enum model_outcome outcome, double now)
 {
 	struct model_job *ended = &jobs[job];
 
 	ended->has_ended = true;
 	ended->outcome = outcome;
-	ended->ended_at = now;
-	if (ended->input != MODEL_NO_INPUT && outcome == MODEL_SUCCEEDED)
-		model_download(ended->input, ended->owner, ended->takes_all_files);
+	ended->term = (struct term){now, keep_s};
+	if (ended->input == MODEL_NO_INPUT || outcome != MODEL_SUCCEEDED)
+		return;
+	model_read(ended->input, ended->owner, MODEL_READ_UNCONFIRMED, now);
+	model_download(ended->input, ended->owner, ended->takes_all_files);
 }
 
 void model_retry(int job)
@@ -68,7 +121,7 @@ void model_lose(int job)
 	jobs[job].is_lost = true;
 }
 
-bool model_is_needed(int job)
+bool model_is_input(int job)
 {
 	for (int other = job + 1; other < job_count; other++)
 		if (jobs[other].input == job && !jobs[other].has_ended)
@@ -93,15 +146,18 @@ enum model_verdict model_verdict(int job, double now)
 		return MODEL_NOT_ENDED;
 	if (it->is_lost)
 		return MODEL_UNKNOWN;
-	if (model_is_needed(job))
-		return MODEL_ALIVE;
-	const bool is_in_time = now < it->ended_at + keep_s && !it->is_deleted;
+	if (model_is_input(job))
+		return MODEL_NEEDED;
+	const bool is_in_time =
+		!it->is_deleted && (!model_has_term(job) || time_left_s(it->term, now, 0) > 0);
+	const bool may_be_in_time =
+		!it->is_deleted && time_left_s(it->term, now, INTERRUPTION_S) > 0;
 
 	if (is_in_time && !it->is_confirmed)
-		return MODEL_ALIVE;
-	if (has_failed_dependent(job))
+		return MODEL_NEEDED;
+	if (has_failed_dependent(job) || (may_be_in_time && !is_in_time))
 		return MODEL_UNKNOWN;
-	return is_in_time && it->replicate ? MODEL_COPIED : MODEL_FREED;
+	return is_in_time && it->replicate ? MODEL_COPIED : MODEL_CACHE;
 }
 
 void model_start(int job)

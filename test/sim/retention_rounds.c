@@ -95,7 +95,7 @@ static void check_other_owner_runs(struct sim *s)
 			  id_text(id).s);
 	else if (retention_client_download(s, OTHER_UID, id, 1, DOWNLOAD_CONFIRMED) !=
 		 DOWNLOAD_COMPLETE)
-		sim_break(s, "alive results can be fetched", "job %s", id_text(id).s);
+		sim_break(s, "needed results can be fetched", "job %s", id_text(id).s);
 }
 
 static void fetch_round(struct sim *s, const struct rounds *r)
@@ -110,9 +110,9 @@ static void fetch_round(struct sim *s, const struct rounds *r)
 			  "%u and %u of %d", download.fetched_count, download.released_count,
 			  r->ended_count);
 	for (int number = 0; number < r->ended_count; number++) {
-		if (history_verdict(s, number) == MODEL_ALIVE &&
+		if (history_verdict(s, number) == MODEL_NEEDED &&
 		    !(download.fetched_indexes & UINT64_C(1) << (number + 1)))
-			sim_break(s, "alive results can be fetched", "element %d", number + 1);
+			sim_break(s, "needed results can be fetched", "element %d", number + 1);
 		model_download(number, FIRST_UID, true);
 	}
 }

@@ -108,10 +108,12 @@ struct host {
 	struct files *files;
 	struct household *household;
 	bool ready;
-	struct ends ends[2]; /* streams accepted, streams dialled */
-	uint32_t beacons;    /* sent */
-	uint32_t blocks;     /* logged of the view `all`, */
-	uint32_t listed;     /* and how many members the last of them lists */
+	struct ends ends[2];    /* streams accepted, streams dialled */
+	uint64_t stream_writes; /* by either end of its streams */
+	uint64_t syncs;
+	uint32_t beacons; /* sent */
+	uint32_t blocks;  /* logged of the view `all`, */
+	uint32_t listed;  /* and how many members the last of them lists */
 
 	struct agent_role agent; /* agents.c */
 	bool is_promoted;        /* its last life ended with EXIT_PROMOTED */

@@ -335,6 +335,9 @@ void wire_output(struct sim *s, struct host *from, const struct effect *e)
 	int side = 0;
 	struct stream *t = stream_at(s, from, e->stream.conn, &side);
 
+	from->stream_writes++;
+	if (t && !t->local)
+		s->host[t->end[!side].host - 1].stream_writes++;
 	if (t && t->end[side].open)
 		due(s, t, !side, sim_copy(e->stream.body), e->stream.body.len);
 }

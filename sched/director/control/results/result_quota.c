@@ -10,9 +10,12 @@
 #include "sched/director/control/context.h"
 #include "sched/director/control/results/file_need.h"
 #include "sched/director/control/results/result_originals.h"
+#include "sched/director/control/results/result_retention.h"
+#include "sched/director/control/results/result_terms.h"
 #include "sched/director/control/txn.h"
 #include "sched/director/placement/placement.h"
 #include "sched/director/placement/result_room.h"
+#include "sched/job/records/codec.h"
 
 /* In a state that is nearly full, the records of an owner's promised results may take a quarter of
  * the room that those of other owners leave. Other records leave the history by themselves, or belong
@@ -34,7 +37,15 @@
 
 #define REMEDY               "`job fetch` or `job delete-results` on those in `witan jobs --results` makes room"
 
+/* Of the results that count on a worker whose whole quota is full. */
+struct largest_result {
+	struct id worker, job;
+	uint64_t bytes;
+};
+
 struct result_quota_state {
+	struct largest_result *largest; /* sorted by worker */
+	uint32_t largest_count, largest_capacity;
 	uint64_t next_check_us;
 	uint64_t next_check_size; /* of the state */
 	bool has_shortage;        /* perhaps */
@@ -91,6 +102,60 @@ void result_quota_set_room(struct director *d, struct worker_entry *worker,
 		return;
 	find_shortages(d);
 	d->workers.version++;
+}
+
+/* The position of the worker's item in `largest`, or where it belongs. */
+static uint32_t largest_position(const struct result_quota_state *state, struct id worker)
+{
+	uint32_t i;
+
+	LOWER_BOUND(i, 0, state->largest_count, id_compare(&state->largest[i].worker, &worker) < 0);
+	return i;
+}
+
+static void consider_as_largest(struct director *d, const struct job_entry *entry)
+{
+	struct result_quota_state *state = d->result_quota;
+	const struct worker_entry *worker = worker_table_find(&d->workers, entry->worker_id);
+	struct job job;
+
+	if (!worker || !worker->results_are_full || !result_retention_uses_quota(d, entry) ||
+	    txn_read_job(d, entry, &job) != OK)
+		return;
+	/* Such results may be outside the quota, so any others come first. */
+	const bool may_not_count = result_terms_expect_no_fetch(d, entry) || entry->has_copy;
+	const struct largest_result result = {worker->id, entry->id,
+					      may_not_count ? 0 : job.results.bytes};
+	const uint32_t i = largest_position(state, worker->id);
+
+	if (i == state->largest_count || !id_equal(state->largest[i].worker, worker->id)) {
+		GROW(state->largest, state->largest_capacity, state->largest_count + 1, 8);
+		INSERT_AT(state->largest, state->largest_count, i, result);
+	} else if (result.bytes > state->largest[i].bytes) {
+		state->largest[i] = result;
+	}
+}
+
+static void find_largest_results(struct director *d)
+{
+	d->result_quota->largest_count = 0;
+	for (uint32_t i = 0; d->result_quota->has_shortage && i < d->jobs.order.count; i++) {
+		const struct job_entry *entry = d->jobs.order.slots[i].entry;
+
+		if (entry && entry->ended)
+			consider_as_largest(d, entry);
+	}
+}
+
+/* Returns false if it is not known yet. */
+static bool read_largest(const struct director *d, const struct worker_entry *worker,
+			 struct job *out)
+{
+	const struct result_quota_state *state = d->result_quota;
+	const uint32_t i = largest_position(state, worker->id);
+
+	return i < state->largest_count && id_equal(state->largest[i].worker, worker->id) &&
+	       job_record_read(d->map, state->largest[i].job, out);
 }
 
 /* --- The state --- */
@@ -209,6 +274,26 @@ static const struct worker_entry *find_blocking_worker(const struct director *d,
 	return usable < wanted ? full : NULL;
 }
 
+/* The results may all be other owners'. */
+static void describe_full_worker(const struct director *d, const struct worker_entry *worker,
+				 char out[REASON_TEXT_MAX])
+{
+	char name[NAME_MAX_LEN + 1], example[48] = "";
+	struct job job;
+
+	if (read_largest(d, worker, &job)) {
+		const struct owner owner = OWNER_OF(d->map, &job);
+
+		snprintf(example, sizeof(example), ", such as %.24s,",
+			 owner_text(d->map, &owner).s);
+	}
+	snprintf(out, REASON_TEXT_MAX,
+		 "%s on %.26s; their owners%.35s can fetch or delete those in `witan jobs "
+		 "--results`, or ask for more spool_max",
+		 result_shortage_text(SHORTAGE_WORKER_QUOTA), worker_entry_name(worker, name),
+		 example);
+}
+
 bool result_quota_wait_reason(const struct director *d, const struct job_flow *flow,
 			      char out[REASON_TEXT_MAX])
 {
@@ -221,11 +306,8 @@ bool result_quota_wait_reason(const struct director *d, const struct job_flow *f
 
 	if (shortage == SHORTAGE_RECORDS)
 		snprintf(out, REASON_TEXT_MAX, "%s; " REMEDY, result_shortage_text(shortage));
-	else if (shortage == SHORTAGE_WORKER_QUOTA) /* they may all be other owners' */
-		snprintf(out, REASON_TEXT_MAX,
-			 "%s on %.36s; their owners can fetch or delete those in `witan jobs "
-			 "--results`, or an admin can raise spool_max",
-			 result_shortage_text(shortage), worker_entry_name(worker, name));
+	else if (shortage == SHORTAGE_WORKER_QUOTA)
+		describe_full_worker(d, worker, out);
 	else /* neither command frees the input of a job that waits */
 		snprintf(out, REASON_TEXT_MAX,
 			 "%s on %.36s; " REMEDY ", as does a larger spool_max",
@@ -406,6 +488,7 @@ void result_quota_turn(struct director *d, bool is_state_nearly_full)
 	d->result_quota->next_check_us = d->now_us + PAUSE_US + d->jobs.count * PAUSE_PER_JOB_US;
 	find_full_records(d, is_state_nearly_full);
 	find_shortages(d); /* a full worker may have been removed */
+	find_largest_results(d);
 	for (uint32_t i = 1; i < d->jobs.arrays.capacity && txn_has_capacity(d); i++)
 		fail_if_blocked(d, d->jobs.arrays.slots[i]);
 }
@@ -420,6 +503,12 @@ bool result_quota_may_have_shortage(const struct director *d)
 	return d->result_quota->has_shortage;
 }
 
+static void result_quota_fini(struct director *d)
+{
+	free(d->result_quota->largest);
+}
+
 const struct director_module result_quota_module = {
 	.state = MODULE_STATE(result_quota),
+	.close = result_quota_fini,
 };

@@ -7,7 +7,7 @@ import cluster
 
 NO_INPUT = -1
 Outcome = enum.IntEnum("Outcome", "SUCCEEDED FAILED CANCELLED", start=0)
-Verdict = enum.IntEnum("Verdict", "NOT_ENDED ALIVE COPIED UNKNOWN FREED", start=0)
+Verdict = enum.IntEnum("Verdict", "NOT_ENDED NEEDED COPIED UNKNOWN CACHE", start=0)
 
 
 class Model:
