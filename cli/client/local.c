@@ -370,6 +370,8 @@ uint64_t client_send(struct client *c, enum rpc_method method, struct id node,
 				      .arguments = arguments,
 				      .typed_cells = true};
 
+	if (prefetched_claim(&c->prefetched, &request, c->next_request_id))
+		return c->next_request_id++;
 	if (c->lazy_config && client_connect(c, c->lazy_config) != EXIT_OK)
 		return 0;
 	if (c->fd < 0 || (c->out.len >= SEND_BATCH_MAX && !client_flush(c)))
@@ -459,6 +461,8 @@ bool client_receive(struct client *c, int timeout_ms, uint64_t *request_id,
 {
 	int64_t deadline_ms = monotonic_ms() + timeout_ms;
 
+	if (prefetched_next(&c->prefetched, request_id, response))
+		return true;
 	for (;;) {
 		if (next_buffered_response(c, request_id, response))
 			return true;

@@ -7,6 +7,7 @@
 #include <stdint.h>
 
 #include "cli/base/retry.h"
+#include "cli/client/prefetched.h"
 #include "cli/client/release_check.h"
 #include "core/base/limits.h"
 #include "core/config/config.h"
@@ -17,7 +18,10 @@
 /* How long to wait for an agent that may be restarting. */
 #define AGENT_RESTART_TIMEOUT_MS 15000
 
-#define CLIENT_OUTCOME_UNKNOWN   "the outcome of the request is unknown"
+/* Requests to keep in flight. The HTTPS client sends 64 at once, and a command has a few others. */
+#define CLIENT_WINDOW          60u
+
+#define CLIENT_OUTCOME_UNKNOWN "the outcome of the request is unknown"
 
 /* Whether a request that failed in this way may have taken effect. */
 bool client_outcome_is_unknown(int code, enum rpc_error_kind kind);
@@ -69,6 +73,7 @@ struct client {
 	/* Optional. Once the flag is set, client_call() returns EXIT_INTERRUPTED. */
 	volatile sig_atomic_t *interrupted;
 	const struct client_poller *poller; /* optional */
+	struct prefetched prefetched;       /* while a prefetch is open */
 };
 
 /* Whether a request that failed with this exit code may succeed when repeated. */

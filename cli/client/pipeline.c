@@ -8,8 +8,6 @@
 #include "cli/client/arguments.h"
 #include "cli/client/failover.h"
 
-/* Enough to share commits, and no more than the HTTPS client sends at once. */
-#define WINDOW  32u
 #define TICK_MS 100
 
 struct slot {
@@ -23,7 +21,7 @@ struct slot {
 struct window {
 	const struct pipeline *pipeline;
 	struct client *client;
-	struct slot slots[WINDOW];
+	struct slot slots[CLIENT_WINDOW];
 	uint32_t started, finished;
 	int64_t answered_ms;
 	int code; /* why it has given up; EXIT_OK until then */
@@ -40,7 +38,7 @@ static void send_requests(struct window *w)
 {
 	const int64_t now_ms = monotonic_ms();
 
-	for (struct slot *slot = w->slots; slot < w->slots + WINDOW; slot++) {
+	for (struct slot *slot = w->slots; slot < w->slots + CLIENT_WINDOW; slot++) {
 		if (!slot->used && w->started < w->pipeline->item_count)
 			start_item(w, slot);
 		if (!slot->used || slot->request_id || now_ms < slot->retry_ms)
@@ -109,7 +107,7 @@ static bool receive(struct window *w)
 	uint64_t request_id;
 	const bool received = client_receive(w->client, TICK_MS, &request_id, &response);
 
-	for (struct slot *slot = w->slots; slot < w->slots + WINDOW; slot++)
+	for (struct slot *slot = w->slots; slot < w->slots + CLIENT_WINDOW; slot++)
 		if (received && slot->used && slot->request_id == request_id)
 			handle_response(w, slot, &response);
 		else if (w->client->fd < 0)

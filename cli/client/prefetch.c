@@ -1,40 +1,106 @@
-/* Matches responses to the requests that were sent ahead. */
+/* The request window of a prefetch. */
 #include "cli/client/prefetch.h"
 
+#include <stdlib.h>
+
 #include "core/base/bytes_ops.h"
+#include "core/base/grow.h"
 #include "core/base/must.h"
 
 #define SILENCE_MAX_MS 5000
+/* No more requests are sent once the client holds this much. */
+#define HELD_BYTES_MAX (64u << 20)
 
-void prefetch_send(struct prefetch *prefetch, struct client *c, enum rpc_method method,
-		   struct id node, struct bytes arguments, struct buffer *response)
+struct queued_request {
+	struct prefetch_request request; /* its arguments are in `arguments` */
+	struct buffer arguments;
+	uint64_t request_id; /* 0 unless it awaits its response */
+};
+
+struct prefetch {
+	struct client *c;
+	struct queued_request *queue;
+	uint32_t count, capacity;
+	uint32_t sent_count, in_flight;
+};
+
+struct prefetch *prefetch_open(struct client *c)
 {
-	must(prefetch->count < PREFETCH_MAX);
-	const uint64_t id = client_send(c, method, node, arguments);
+	struct prefetch *prefetch = must_calloc(1, sizeof(*prefetch));
 
-	buffer_init(response, FRAME_MAX);
-	if (id == 0)
-		return;
-	prefetch->requests[prefetch->count].id = id;
-	prefetch->requests[prefetch->count++].response = response;
+	prefetch->c = c;
+	return prefetch;
 }
 
-void prefetch_finish(struct prefetch *prefetch, struct client *c)
+void prefetch_add(struct prefetch *prefetch, struct prefetch_request request)
 {
-	struct rpc_response response;
-	uint64_t id;
+	struct queued_request queued = {.request = request, .arguments = BUFFER_INIT(FRAME_MAX)};
 
-	while (prefetch->count > 0 && !client_is_interrupted(c) &&
-	       client_receive(c, SILENCE_MAX_MS, &id, &response)) {
-		uint32_t i = 0;
+	buffer_must_append(&queued.arguments, request.arguments);
+	queued.request.arguments = buffer_bytes(&queued.arguments);
+	GROW(prefetch->queue, prefetch->capacity, prefetch->count + 1, 64);
+	prefetch->queue[prefetch->count++] = queued;
+}
 
-		while (i < prefetch->count && prefetch->requests[i].id != id)
-			i++;
-		if (i == prefetch->count)
-			continue;
-		if (response.code == EXIT_OK)
-			buffer_must_append(prefetch->requests[i].response, response.body);
-		prefetch->requests[i] = prefetch->requests[--prefetch->count];
+static void send_requests(struct prefetch *prefetch)
+{
+	while (prefetch->sent_count < prefetch->count && prefetch->in_flight < CLIENT_WINDOW &&
+	       prefetch->c->prefetched.size < HELD_BYTES_MAX) {
+		struct queued_request *queued = &prefetch->queue[prefetch->sent_count++];
+
+		queued->request_id = client_send(prefetch->c, queued->request.method,
+						 queued->request.node, queued->request.arguments);
+		prefetch->in_flight += queued->request_id != 0;
 	}
-	prefetch->count = 0;
+}
+
+static struct queued_request *find_request(const struct prefetch *prefetch, uint64_t request_id)
+{
+	for (uint32_t i = prefetch->sent_count; i-- > 0;)
+		if (prefetch->queue[i].request_id == request_id)
+			return &prefetch->queue[i];
+	return NULL;
+}
+
+static void handle_response(struct prefetch *prefetch, struct queued_request *queued,
+			    const struct rpc_response *response)
+{
+	const struct prefetch_request request = queued->request;
+	const struct rpc_request answered = {.method = (uint8_t)request.method,
+					     .node = request.node,
+					     .arguments = request.arguments};
+
+	queued->request_id = 0;
+	prefetch->in_flight--;
+	if (response->code != EXIT_OK)
+		return;
+	prefetched_add(&prefetch->c->prefetched, &answered, response);
+	if (request.handle)
+		request.handle(prefetch, request.context, response);
+}
+
+void prefetch_run(struct prefetch *prefetch)
+{
+	struct client *c = prefetch->c;
+	struct rpc_response response;
+	uint64_t request_id;
+
+	send_requests(prefetch);
+	while (prefetch->in_flight > 0 && !client_is_interrupted(c) &&
+	       client_receive(c, SILENCE_MAX_MS, &request_id, &response)) {
+		struct queued_request *queued = find_request(prefetch, request_id);
+
+		if (queued)
+			handle_response(prefetch, queued, &response);
+		send_requests(prefetch);
+	}
+}
+
+void prefetch_close(struct prefetch *prefetch)
+{
+	prefetched_clear(&prefetch->c->prefetched);
+	for (uint32_t i = 0; i < prefetch->count; i++)
+		buffer_fini(&prefetch->queue[i].arguments);
+	free(prefetch->queue);
+	free(prefetch);
 }

@@ -1,22 +1,33 @@
-/* Sends requests before their responses are needed, so that they overlap. A request is tried once.
- * If it fails, the caller later makes it in the usual way, which retries and reports. */
+/* Sends many requests at once before the command needs them, so that they share round trips. The
+ * command then makes the same requests one by one, and the client answers them from memory.
+ *
+ * A request is tried once. If it fails or is left out, the command's own request goes to the cluster,
+ * and retries and reports as usual. So a prefetch must be a read that changes nothing. */
 #pragma once
 
 #include "cli/client/local.h"
 
-/* No more than the HTTPS client sends at once. */
-#define PREFETCH_MAX 32u
+/* The jobs or archives whose requests are worth sending together. */
+#define PREFETCH_BATCH_MAX 256u
 
-struct prefetch {
-	struct {
-		uint64_t id;
-		struct buffer *response;
-	} requests[PREFETCH_MAX];
-	uint32_t count;
+struct prefetch;
+
+/* Gets a successful response, and may add the requests that depend on it. */
+typedef void prefetch_handler(struct prefetch *prefetch, void *context,
+			      const struct rpc_response *response);
+
+struct prefetch_request {
+	enum rpc_method method;
+	struct id node;
+	struct bytes arguments;
+	prefetch_handler *handle; /* optional */
+	void *context;
 };
 
-/* `response` is empty until the request has succeeded. The caller frees it. */
-void prefetch_send(struct prefetch *prefetch, struct client *c, enum rpc_method method,
-		   struct id node, struct bytes arguments, struct buffer *response);
-/* Waits while responses keep arriving. Discards those to other requests. */
-void prefetch_finish(struct prefetch *prefetch, struct client *c);
+struct prefetch *prefetch_open(struct client *c);
+/* Copies the arguments. */
+void prefetch_add(struct prefetch *prefetch, struct prefetch_request request);
+/* Sends the requests, and waits while responses keep arriving. Discards those to other requests. */
+void prefetch_run(struct prefetch *prefetch);
+/* Forgets the responses that the command has not asked for, before they are out of date. */
+void prefetch_close(struct prefetch *prefetch);

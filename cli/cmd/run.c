@@ -46,6 +46,7 @@ static int handle_interrupt(struct command_context *ctx, struct id job, bool may
 		     "job %.8s is cancelled; `witan job fetch %.8s` downloads the files of the "
 		     "elements that have finished",
 		     id_text(job).s, id_text(job).s);
+	download_stage_mention(job);
 	gather_mention(ctx->line, job);
 	return 128 + signal_number;
 }
@@ -178,13 +179,15 @@ static int follow_to_end(struct run *run, bool report_progress, bool label_ranks
 	if (gathers_array)
 		code = gather_array(run, &options, &result, &download_code);
 	else if (is_array)
-		code = follow_array(c, &options, &result);
+		code = follow_array(c, &options, run->has_results, &result);
 	if (code == EXIT_INTERRUPTED)
 		return handle_interrupt(ctx, job, is_array && run->has_results,
 					*options.interrupted);
-	if (code != EXIT_OK)
+	if (code != EXIT_OK) {
+		download_stage_mention(job);
 		return fail(code, "%s; check the job with `witan job show %s`", c->error,
 			    id_text(job).s);
+	}
 
 	/* A local command would have been ended by SIGPIPE. */
 	if (result.stdout_closed)
@@ -200,6 +203,8 @@ static int follow_to_end(struct run *run, bool report_progress, bool label_ranks
 
 	if (downloads && !gathers_array)
 		download_code = fetch_results(run);
+	else
+		download_stage_mention(job);
 	if (result.stdout_closed || (!gathers_array && !downloads && !run->is_earlier))
 		gather_mention(ctx->line, job);
 	if (result.is_array && result.state == JOB_FAILED && !result.stdout_closed)

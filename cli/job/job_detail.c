@@ -55,6 +55,18 @@ bool job_detail_has_ended(const struct job_detail *detail)
 	return job_state_is_ended(job_detail_state(&detail->table));
 }
 
+bool job_elements_decode(const struct job_detail *detail, struct job_elements *out)
+{
+	const struct bytes indexes = job_detail_cell(detail, JOB_COLUMN_ARRAY_INDEXES).text;
+	const struct listing_cell own_index = job_detail_cell(detail, JOB_COLUMN_ARRAY_INDEX);
+	const uint32_t index = own_index.kind == CELL_NIL ? 1 : (uint32_t)own_index.number;
+
+	out->job = job_detail_id(detail, JOB_COLUMN_ID);
+	out->is_array = indexes.len > 0;
+	out->range = (struct job_array){.first = index, .last = index, .step = 1};
+	return !out->is_array || !job_array_parse_list(indexes, &out->range_storage, &out->range);
+}
+
 int job_elements_read(struct client *c, const char *job, struct job_elements *out)
 {
 	AUTO_JOB_DETAIL detail = {0};
@@ -62,16 +74,7 @@ int job_elements_read(struct client *c, const char *job, struct job_elements *ou
 
 	if (code != EXIT_OK)
 		return fail(code, "%s", c->error);
-	const struct bytes indexes = job_detail_cell(&detail, JOB_COLUMN_ARRAY_INDEXES).text;
-	const struct listing_cell own_index = job_detail_cell(&detail, JOB_COLUMN_ARRAY_INDEX);
-	const uint32_t index = own_index.kind == CELL_NIL ? 1 : (uint32_t)own_index.number;
-
-	out->job = job_detail_id(&detail, JOB_COLUMN_ID);
-	out->is_array = indexes.len > 0;
-	out->range = (struct job_array){.first = index, .last = index, .step = 1};
-	if (out->is_array && job_array_parse_list(indexes, &out->range_storage, &out->range))
-		return fail_bad_response();
-	return EXIT_OK;
+	return job_elements_decode(&detail, out) ? EXIT_OK : fail_bad_response();
 }
 
 struct element_reference job_elements_reference(const struct job_elements *elements, uint32_t index)

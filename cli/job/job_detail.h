@@ -35,7 +35,9 @@ struct element_reference {
 	char s[JOB_REF_LEN + 2];
 };
 
-/* `out` starts zeroed. Prints its error, and returns the exit code. */
+/* `out` starts zeroed. Returns false if the detail is malformed. */
+bool job_elements_decode(const struct job_detail *detail, struct job_elements *out);
+/* The same with a request. Prints its error, and returns the exit code. */
 int job_elements_read(struct client *c, const char *job, struct job_elements *out);
 struct element_reference job_elements_reference(const struct job_elements *elements,
 						uint32_t index);

@@ -7,29 +7,23 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#include "cli/base/clock.h"
 #include "cli/base/fail.h"
 #include "cli/base/prompt.h"
-#include "cli/base/retry.h"
 #include "cli/client/arguments.h"
 #include "cli/job/files/files_child.h"
 #include "cli/job/files/transfer_meter.h"
+#include "cli/job/job_detail.h"
 #include "core/base/bytes_ops.h"
-#include "core/base/id_map.h"
 #include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "core/base/text.h"
 #include "core/os/clock.h"
 #include "sched/api/results_reader.h"
-#include "sched/os/block_compression.h"
 
-#define WINDOW             8u
-#define READ_TIMEOUT_MS    60000
+#define PAGE_TIMEOUT_MS    60000
 #define CONFIRM_TIMEOUT_MS 10000
 #define RANGE_TEXT_MAX     64u
 #define REPORTS_MAX        10u /* of missing archives; the rest are counted */
-/* For a request that is not part of the window, such as that for checksums. */
-#define SINGLE_SLOT WINDOW
 /* Of a file that is compared with another of its name. */
 #define HELD_SIZE_MAX  (64u << 20)
 #define RESULTS_ADVICE "; `--results DIRECTORY` gives each element its own directory"
@@ -44,9 +38,12 @@ struct downloader {
 	struct transfer_meter meter;
 	struct download_series *series; /* NULL for a merged download, like `element` */
 	struct element_download *element;
-	struct id_map *unreachable; /* workers not to wait for again */
-	struct retry retry;         /* starts anew after progress */
-	uint64_t submitted_us;      /* on this machine's clock; 0 if it is unknown */
+	struct archive_fetcher *fetcher;
+	struct download_stage *stage; /* closed if there is none */
+	uint32_t staged_position; /* the archives before it are of elements that have been passed */
+	uint32_t element_count;   /* that the director has listed with archives */
+	uint32_t restored_count;  /* elements that only the stage has */
+	uint64_t submitted_us;    /* on this machine's clock; 0 if it is unknown */
 	uint32_t missing;
 	uint32_t never_saved;  /* of those; they have nothing to confirm */
 	bool has_lost_archive; /* its worker lacks one that was saved, or may have been */
@@ -66,24 +63,7 @@ struct downloader {
 	bool lacks_files;             /* a loss has been found that fails the download */
 	bool may_lack_versions;       /* of files that several archives have */
 	struct results_release_request confirmation; /* its receipt is 0 if none is possible */
-	bool was_not_found;                          /* why the last read has failed */
-	struct buffer arguments;
-	/* Outstanding reads, by chunk number. A response waits here for those before it. */
-	struct {
-		uint64_t request_id;
-		struct buffer response;
-	} reads[WINDOW + 1];
 };
-
-static bool should_retry(struct downloader *d, int code)
-{
-	if (!client_is_retryable(code))
-		return false;
-	retry_ensure_deadline(&d->retry, monotonic_ms() + AGENT_RESTART_TIMEOUT_MS);
-	d->retry.interrupted = d->c->interrupted;
-	return retry_wait(&d->retry) &&
-	       (d->c->fd >= 0 || client_reconnect(d->c, AGENT_RESTART_TIMEOUT_MS));
-}
 
 static bool begin_in_series(struct downloader *d, const struct results_reader *reader)
 {
@@ -155,183 +135,26 @@ static bool mark_outcome(struct downloader *d)
 	return write_mark(d, d->is_failed ? RESULTS_FAILED_MARK : RESULTS_SUCCEEDED_MARK);
 }
 
-static size_t slot_of(uint64_t offset)
+static bool deliver(void *context, const struct results_reader *reader, struct bytes entries)
 {
-	return offset / OUTPUT_CHUNK_MAX % WINDOW;
-}
+	struct downloader *d = context;
 
-static void accept_compression(struct results_reader *reader, const struct client *c)
-{
-	reader->decompress = block_compression_is_available() ? block_decompress : NULL;
-	reader->is_remote = c->remote != NULL;
-}
-
-/* Sends `arguments`. */
-static bool send_read(struct downloader *d, const struct results_reader *reader, size_t slot)
-{
-	buffer_clear(&d->reads[slot].response);
-	d->reads[slot].request_id =
-		client_send(d->c, RPC_OUTPUT, reader->source.worker, buffer_bytes(&d->arguments));
-	return d->reads[slot].request_id != 0;
-}
-
-static int await_chunk(struct downloader *d, size_t slot, struct bytes *body)
-{
-	struct rpc_response response;
-	uint64_t id;
-
-	*body = buffer_bytes(&d->reads[slot].response);
-	while (d->reads[slot].request_id != 0) {
-		size_t i = 0;
-
-		if (*d->c->interrupted || !client_receive(d->c, READ_TIMEOUT_MS, &id, &response))
-			return d->c->fd < 0 ? EXIT_UNAVAILABLE
-					    : client_fail(d->c, EXIT_TIMEOUT,
-							  "the worker does not answer");
-		while (i <= SINGLE_SLOT && d->reads[i].request_id != id)
-			i++;
-		if (i > SINGLE_SLOT)
-			continue;
-		d->reads[i].request_id = 0;
-		d->was_not_found = response.kind == RPC_ERROR_NOT_FOUND;
-		if (response.code != EXIT_OK)
-			return client_fail_response(d->c, &response);
-		if (i == slot)
-			*body = response.body;
-		else if (buffer_append(&d->reads[i].response, response.body) != OK)
-			return client_fail(d->c, EXIT_ERROR, "out of memory");
-	}
-	return EXIT_OK;
-}
-
-/* Returns the response that the reader expects. `requested` is the end of the window. */
-static int read_next(struct downloader *d, const struct results_reader *reader, uint64_t *requested,
-		     struct bytes *body)
-{
-	if (d->element && d->element->first_block.len > 0) {
-		*body = buffer_bytes(&d->element->first_block);
-		d->element->first_block.len = 0;
-		return EXIT_OK;
-	}
-	if (!results_reader_wants_block(reader)) {
-		buffer_clear(&d->arguments);
-		results_reader_encode(reader, &d->arguments);
-		if (!send_read(d, reader, SINGLE_SLOT))
-			return d->c->error_code;
-		return await_chunk(d, SINGLE_SLOT, body);
-	}
-	const uint64_t limit =
-		min_u64(reader->end, reader->offset + (uint64_t)WINDOW * OUTPUT_CHUNK_MAX);
-
-	*requested = max_u64(*requested, reader->offset);
-	for (; *requested < limit; *requested += OUTPUT_CHUNK_MAX) {
-		buffer_clear(&d->arguments);
-		results_reader_encode_block(reader, *requested, &d->arguments);
-		if (!send_read(d, reader, slot_of(*requested)))
-			return d->c->error_code;
-	}
-	return await_chunk(d, slot_of(reader->offset), body);
-}
-
-static int deliver(struct downloader *d, const struct results_reader *reader, struct bytes entries)
-{
 	if (!d->has_archives && !start_unpacker(d, reader))
-		return client_fail(d->c, EXIT_ERROR, "");
+		return false;
 	if (!mark_outcome(d) ||
 	    !write_stream(d, results_reader_merge(reader, entries, d->origin, d->merger)))
-		return client_fail(d->c, EXIT_ERROR, "");
+		return false;
 	if (result_merger_error(d->merger)) {
 		transfer_meter_end(&d->meter, NULL);
 		fail(EXIT_OK, MERGE_ERROR_PREFIX "%s%s", result_merger_error(d->merger),
 		     d->is_array ? RESULTS_ADVICE : "");
-		return client_fail(d->c, EXIT_ERROR, "");
+		return false;
 	}
 	results_reader_scan(reader, entries, d->losses);
-	d->retry = retry_forever(RETRY_PROGRESS);
 	d->meter.total = d->is_single ? reader->end : 0;
 	if (!d->series) /* the status line shows the elements */
 		transfer_meter_add(&d->meter, entries.len);
-	return EXIT_OK;
-}
-
-static void forget_reads(struct downloader *d)
-{
-	for (size_t i = 0; i <= SINGLE_SLOT; i++)
-		d->reads[i].request_id = 0;
-}
-
-/* After a read that found nothing. Returns whether another is worthwhile. */
-static bool find_copy(struct downloader *d, struct results_reader *reader)
-{
-	struct bytes body;
-
-	if (results_reader_switch_to_copy(reader))
-		return true;
-	if (!results_reader_ask_for_copy(reader, &d->arguments))
-		return false;
-	if (client_try(d->c, RPC_JOB_RESULTS, id_none, buffer_bytes(&d->arguments), READ_TIMEOUT_MS,
-		       &body) == EXIT_OK)
-		results_reader_take_copy(reader, body);
-	return true;
-}
-
-/* Continues at the reader's offset. */
-static int read_archive(struct downloader *d, struct results_reader *reader)
-{
-	uint64_t requested = 0;
-
-	forget_reads(d);
-	while (!results_reader_is_done(reader)) {
-		const uint64_t offset = reader->offset;
-		struct bytes body = {0}, entries;
-
-		d->was_not_found = false;
-		int code = read_next(d, reader, &requested, &body);
-
-		if (d->was_not_found && find_copy(d, reader)) {
-			forget_reads(d);
-			requested = 0;
-			continue;
-		}
-		if (code != EXIT_OK)
-			return code;
-		if (results_reader_take(reader, body, &entries) != OK) {
-			d->was_not_found = true;
-			return client_fail(d->c, EXIT_ERROR, results_reader_absence(reader));
-		}
-		if (reader->damaged_count > 0) { /* the window came from the same copy */
-			forget_reads(d);
-			requested = 0;
-		}
-		if (reader->offset > offset)
-			code = deliver(d, reader, entries);
-		if (code != EXIT_OK)
-			return code;
-	}
-	return EXIT_OK;
-}
-
-/* Ask again where the archive is, because its node may have failed since. */
-static void locate_again(struct downloader *d, struct result_source *source)
-{
-	const bool was_confirmed = source->was_confirmed; /* only the array's page tells */
-	struct results_request request = {.confirms = true};
-	struct results_page page;
-	char error[sizeof(d->c->error)];
-	struct bytes body;
-
-	id_format(source->attempt.job, request.prefix);
-	memcpy(error, d->c->error, sizeof(error));
-	buffer_clear(&d->arguments);
-	if (results_request_encode(&request, &d->arguments) == OK &&
-	    client_try(d->c, RPC_JOB_RESULTS, id_none, buffer_bytes(&d->arguments), READ_TIMEOUT_MS,
-		       &body) == EXIT_OK &&
-	    results_page_decode(body, &page) == OK)
-		for (uint32_t i = 0; i < page.count; i++)
-			if (attempt_equal(page.sources[i].attempt, source->attempt))
-				*source = page.sources[i];
-	source->was_confirmed = was_confirmed;
-	memcpy(d->c->error, error, sizeof(error));
+	return !client_is_interrupted(d->c);
 }
 
 static void count_released(struct downloader *d, uint32_t count)
@@ -354,9 +177,9 @@ static bool count_absent(struct downloader *d, const struct results_reader *read
 	d->has_damage = d->has_damage || reader->damaged_count > 0;
 	d->has_silent_worker = d->has_silent_worker || may_return;
 	d->has_absent_worker = d->has_absent_worker || (client_is_retryable(code) && !may_return);
-	if (d->was_not_found && results_reader_may_have_saved(reader))
+	if (d->fetcher->was_not_found && results_reader_may_have_saved(reader))
 		d->has_lost_archive = true;
-	else if (d->was_not_found)
+	else if (d->fetcher->was_not_found)
 		d->never_saved++;
 	return true;
 }
@@ -376,39 +199,39 @@ static int report_failure(struct downloader *d, const struct results_reader *rea
 	return code;
 }
 
+/* An element's own directory needs the files that are as they were uploaded. */
+static const struct staged_archive *find_staged(const struct downloader *d,
+						const struct result_source *source)
+{
+	const struct staged_archive *staged = staged_index_find(&d->stage->index, source);
+
+	return staged && !(d->element && staged->lacks_unchanged) ? staged : NULL;
+}
+
 /* An archive that is missing as a whole is counted, and the download continues. */
 static int copy_archive(struct downloader *d, struct results_reader *reader)
 {
-	struct result_source *source = &reader->source;
+	const struct staged_archive *staged = find_staged(d, &reader->source);
+	const struct archive_sink sink = {deliver, d};
 
-	d->was_not_found = false;
-	if (id_map_find(d->unreachable, source->worker) != ID_MAP_NONE)
-		locate_again(d, source);
-	if (id_map_find(d->unreachable, source->worker) != ID_MAP_NONE) {
-		const int code = client_fail(d->c, EXIT_UNAVAILABLE, "it does not answer");
+	if (staged && download_stage_read(d->stage, staged, reader, sink))
+		return EXIT_OK;
+	if (staged)
+		return client_is_interrupted(d->c) ? EXIT_INTERRUPTED : EXIT_ERROR;
+	const int code = archive_fetch(d->fetcher, reader, sink);
 
+	if (d->fetcher->was_skipped) {
 		if (count_absent(d, reader, code) && d->missing == 1)
 			report_failure(d, reader, code);
 		return EXIT_OK;
 	}
-	d->retry = retry_forever(RETRY_PROGRESS);
-	int code = read_archive(d, reader);
-	const bool gives_up = d->c->fd >= 0 && results_reader_gives_up(reader);
-
-	while (!gives_up && should_retry(d, code)) {
-		locate_again(d, source);
-		code = read_archive(d, reader);
-	}
-	if (*d->c->interrupted)
-		return EXIT_INTERRUPTED;
-	if (code == EXIT_OK || !d->c->error[0])
+	if (code == EXIT_OK || code == EXIT_INTERRUPTED || !d->c->error[0])
 		return code;
-	if (client_is_retryable(code) && (!gives_up || code == EXIT_TIMEOUT))
-		(void)!id_map_add(d->unreachable, source->worker, 0);
 	if (reader->offset > 0 || code == EXIT_DENIED || d->c->fd < 0)
 		return report_failure(d, reader, code);
 	/* An element's outcome tells more precisely why there is no archive. */
-	const bool is_in_outcome = d->element && d->was_not_found && reader->damaged_count == 0;
+	const bool is_in_outcome =
+		d->element && d->fetcher->was_not_found && reader->damaged_count == 0;
 
 	if (count_absent(d, reader, code) && d->missing <= REPORTS_MAX && !is_in_outcome)
 		report_failure(d, reader, code);
@@ -445,16 +268,9 @@ static void report_loss(void *context, const struct result_loss *loss)
 static int request_page(struct downloader *d, const struct results_request *request,
 			struct bytes *body)
 {
-	if (d->element && d->element->page.len > 0) {
-		*body = buffer_bytes(&d->element->page);
-		d->element->page.len = 0;
-		return EXIT_OK;
-	}
-	buffer_clear(&d->arguments);
-	if (results_request_encode(request, &d->arguments) != OK)
-		return fail(EXIT_USAGE, "`%s` is not a job id", request->prefix);
-	const int code = client_call(d->c, RPC_JOB_RESULTS, id_none, buffer_bytes(&d->arguments),
-				     READ_TIMEOUT_MS, body);
+	const int code =
+		client_call(d->c, RPC_JOB_RESULTS, id_none,
+			    ARGUMENTS(results_request_encode, request), PAGE_TIMEOUT_MS, body);
 
 	if (code == EXIT_OK || code == EXIT_INTERRUPTED)
 		return code;
@@ -483,7 +299,13 @@ static int read_page(struct downloader *d, const struct results_request *request
 		id_format(page->job, d->confirmation.prefix);
 		d->confirmation.receipt = page->receipt;
 	}
-	d->is_single = results_page_is_single(page, request->cursor);
+	if (!d->element && request->cursor == 0) {
+		download_stage_init(d->stage, page->job);
+		if (download_stage_open(d->stage, d->directory) != EXIT_OK)
+			return EXIT_ERROR;
+		d->is_array = d->stage->index.count > 0;
+	}
+	d->is_single = results_page_is_single(page, request->cursor) && !d->is_array;
 	if (!d->losses)
 		d->losses = result_losses_open(
 			&(struct result_losses_config){.patterns = results_page_required(page),
@@ -498,7 +320,6 @@ static int read_page(struct downloader *d, const struct results_request *request
 						       .context = d});
 	results_page_put_last_step_first(page);
 	result_losses_add_not_run(d->losses, page->not_run);
-	count_released(d, page->released);
 	if (page->count > 0)
 		d->is_array = !id_equal(page->sources[0].attempt.job, page->job);
 	return EXIT_OK;
@@ -513,25 +334,141 @@ static bool has_failed_source(const struct results_page *page, struct id job)
 	return false;
 }
 
+static int copy_source(struct downloader *d, const struct results_page *page, uint32_t i)
+{
+	struct results_reader reader;
+
+	results_reader_init(&reader, &page->sources[i], d->has_archives);
+	d->origin = results_page_origin(page, i);
+	d->is_failed =
+		reader.source.job_has_failed || has_failed_source(page, reader.source.attempt.job);
+	const int code = copy_archive(d, &reader);
+
+	if (results_reader_is_done(&reader))
+		results_page_end_source(page, i, d->losses);
+	results_reader_fini(&reader);
+	return code;
+}
+
+/* Copies the next element in the stage, which the director no longer lists. */
+static int restore_element(struct downloader *d)
+{
+	const struct staged_index *staged = &d->stage->index;
+	const uint32_t index = staged->archives[d->staged_position].index;
+	const uint32_t end = staged_index_seek(staged, index + 1);
+	struct results_page page = {.job = d->stage->array};
+	int code = EXIT_OK;
+
+	while (d->staged_position < end)
+		page.sources[page.count++] =
+			download_stage_source(d->stage, &staged->archives[d->staged_position++]);
+	results_page_put_last_step_first(&page);
+	for (uint32_t i = 0; i < page.count && code == EXIT_OK; i++)
+		code = copy_source(d, &page, i);
+	d->restored_count++;
+	return code;
+}
+
+/* Call before each element that the director lists, and with UINT32_MAX after the last. */
+static int restore_elements_before(struct downloader *d, uint32_t index)
+{
+	const struct staged_index *staged = &d->stage->index;
+	int code = EXIT_OK;
+
+	if (d->element)
+		return EXIT_OK;
+	while (code == EXIT_OK && d->staged_position < staged_index_seek(staged, index))
+		code = restore_element(d);
+	if (index < UINT32_MAX)
+		d->staged_position = staged_index_seek(staged, index + 1);
+	return code;
+}
+
+static int copy_batch(struct downloader *d, const struct results_page *page, uint32_t start,
+		      uint32_t end)
+{
+	int code = EXIT_OK;
+
+	for (uint32_t i = start; i < end && code == EXIT_OK; i++) {
+		if (i == 0 || page->sources[i].index != page->sources[i - 1].index) {
+			d->element_count++;
+			code = restore_elements_before(d, page->sources[i].index);
+		}
+		if (code == EXIT_OK)
+			code = copy_source(d, page, i);
+	}
+	return code;
+}
+
+/* The caller of download_element() prefetches for many elements. */
 static int copy_page(struct downloader *d, const struct results_page *page)
 {
-	for (uint32_t i = 0; i < page->count; i++) {
-		struct results_reader reader;
+	int code = EXIT_OK;
 
-		results_reader_init(&reader, &page->sources[i], d->has_archives);
-		accept_compression(&reader, d->c);
-		d->origin = results_page_origin(page, i);
-		d->is_failed = reader.source.job_has_failed ||
-			       has_failed_source(page, reader.source.attempt.job);
-		const int code = copy_archive(d, &reader);
+	if (d->element || d->is_single)
+		return copy_batch(d, page, 0, page->count);
+	for (uint32_t start = 0; start < page->count && code == EXIT_OK;
+	     start += PREFETCH_BATCH_MAX) {
+		const uint32_t end = (uint32_t)min_u64(page->count, start + PREFETCH_BATCH_MAX);
+		struct prefetch *prefetch = prefetch_open(d->c);
 
-		if (results_reader_is_done(&reader))
-			results_page_end_source(page, i, d->losses);
-		results_reader_fini(&reader);
+		for (uint32_t i = start; i < end; i++)
+			if (!find_staged(d, &page->sources[i]))
+				archive_prefetch(d->fetcher, prefetch, &page->sources[i]);
+		prefetch_run(prefetch);
+		code = copy_batch(d, page, start, end);
+		prefetch_close(prefetch);
+	}
+	return code;
+}
+
+/* The elements without archives in the director's pages. */
+struct absent_elements {
+	uint32_t not_run, released, forgotten;
+};
+
+/* The director's numbers include those that the stage has restored, under either name. */
+static int discount_restored(const struct downloader *d, struct absent_elements *absent)
+{
+	struct job_elements job = {0};
+
+	if (d->restored_count == 0)
+		return EXIT_OK;
+	const int code = job_elements_read(d->c, d->confirmation.prefix, &job);
+
+	if (code == EXIT_OK) {
+		const uint32_t total = job_array_count(&job.range);
+		const uint32_t known = d->element_count + d->restored_count + absent->not_run;
+		const uint32_t gone = total > known ? total - known : 0;
+
+		absent->forgotten = (uint32_t)min_u64(absent->forgotten, gone);
+		absent->released = gone - absent->forgotten;
+	}
+	buffer_fini(&job.range_storage);
+	return code;
+}
+
+static int copy_pages(struct downloader *d, const char *job, struct absent_elements *absent)
+{
+	struct results_request request = {.confirms = true};
+	struct results_page page = {0};
+	int code;
+
+	snprintf(request.prefix, sizeof(request.prefix), "%s", job);
+	do {
+		code = read_page(d, &request, &page);
+		if (code == EXIT_OK)
+			code = copy_page(d, &page);
 		if (code != EXIT_OK)
 			return code;
-	}
-	return EXIT_OK;
+		absent->not_run += page.not_run;
+		absent->released += page.released;
+		absent->forgotten = page.forgotten;
+		id_format(page.job, request.prefix);
+		request.cursor = page.cursor;
+	} while (request.cursor != 0);
+	code = restore_elements_before(d, UINT32_MAX);
+	return code == EXIT_OK ? discount_restored(d, absent) : code;
 }
 
 /* Returns false if it has reported an error. */
@@ -552,30 +489,22 @@ static bool finish_unpacking(struct downloader *d)
 
 static int copy_all(struct downloader *d, const char *job)
 {
-	struct results_request request = {.confirms = true};
-	struct results_page page = {0};
+	struct absent_elements absent = {0};
+	const int code = copy_pages(d, job, &absent);
 
-	snprintf(request.prefix, sizeof(request.prefix), "%s", job);
-	do {
-		int code = read_page(d, &request, &page);
-
-		if (code == EXIT_OK)
-			code = copy_page(d, &page);
-		if (code != EXIT_OK)
-			return code;
-		id_format(page.job, request.prefix);
-		request.cursor = page.cursor;
-	} while (request.cursor != 0);
+	if (code != EXIT_OK)
+		return code;
+	count_released(d, absent.released);
 	transfer_meter_end(&d->meter, NULL);
 	const bool is_unpacked = finish_unpacking(d);
 
-	d->is_complete = is_unpacked && d->missing == d->never_saved && page.forgotten == 0;
+	d->is_complete = is_unpacked && d->missing == d->never_saved && absent.forgotten == 0;
 	if (d->element)
 		return d->missing == 0 && is_unpacked ? EXIT_OK : EXIT_ERROR;
-	if (page.forgotten > 0)
+	if (absent.forgotten > 0)
 		return fail(EXIT_ERROR,
 			    "the files of %u elements are missing: they have left the job history",
-			    page.forgotten);
+			    absent.forgotten);
 	if (d->missing > 1)
 		return fail(EXIT_ERROR, "the files of %u elements, steps or attempts are missing",
 			    d->missing);
@@ -612,36 +541,38 @@ static int download(struct downloader *d, const char *job)
 {
 	d->meter = transfer_meter_start("downloading", 0);
 	buffer_init(&d->patterns, DOWNLOAD_TEXT_MAX + 1 + RANGE_TEXT_MAX);
-	buffer_init(&d->arguments, FILE_MESSAGE_MAX);
-	for (size_t i = 0; i <= SINGLE_SLOT; i++)
-		buffer_init(&d->reads[i].response, FRAME_MAX);
 	const int code = copy_all(d, job);
 
 	files_child_abandon(&d->unpacker); /* it has finished, unless `code` is a failure */
 	if (d->series)
 		(void)end_in_series(d, true);
 	transfer_meter_end(&d->meter, code == EXIT_OK && !d->element ? "downloaded" : NULL);
-	for (size_t i = 0; i <= SINGLE_SLOT; i++)
-		buffer_fini(&d->reads[i].response);
 	result_merger_close(d->merger);
 	result_losses_close(d->losses);
-	buffer_fini(&d->arguments);
 	buffer_fini(&d->patterns);
 	return code;
 }
 
 int download_results(struct client *c, const char *job, const char *directory)
 {
-	struct id_map unreachable;
-	struct downloader d = {.c = c, .directory = directory, .unreachable = &unreachable};
+	struct archive_fetcher fetcher;
+	struct download_stage stage;
+	struct downloader d = {
+		.c = c, .directory = directory, .fetcher = &fetcher, .stage = &stage};
 	char advice[128] = "";
 
-	id_map_init(&unreachable, WORKER_TABLE_MAX);
+	archive_fetcher_init(&fetcher, c);
+	download_stage_init(&stage, id_none);
 	c->interrupted = prompt_catch_interrupts();
 	const int code = download(&d, job);
 
 	c->interrupted = NULL;
-	id_map_fini(&unreachable);
+	if (d.is_complete && !d.may_lack_versions)
+		download_stage_remove(&stage);
+	else if (download_stage_is_open(&stage))
+		download_stage_mention(stage.array);
+	download_stage_close(&stage);
+	archive_fetcher_fini(&fetcher);
 	if (!d.is_complete || d.confirmation.receipt == 0)
 		return code;
 	if (d.is_array)
@@ -660,43 +591,15 @@ int download_results(struct client *c, const char *job, const char *directory)
 void download_series_init(struct download_series *series, struct client *c)
 {
 	*series = (struct download_series){.c = c};
-	id_map_init(&series->unreachable, WORKER_TABLE_MAX);
+	archive_fetcher_init(&series->fetcher, c);
+	download_stage_init(&series->stage, id_none);
 }
 
 void download_series_fini(struct download_series *series)
 {
 	series_unpacker_fini(&series->unpacker);
-	id_map_fini(&series->unreachable);
-}
-
-void download_prefetch_page(struct download_series *series, struct prefetch *prefetch,
-			    struct element_download *element)
-{
-	struct results_request request = {.confirms = true};
-
-	id_format(element->job, request.prefix);
-	prefetch_send(prefetch, series->c, RPC_JOB_RESULTS, id_none,
-		      ARGUMENTS(results_request_encode, &request), &element->page);
-}
-
-/* Not from a node that takes a read for a confirmation, because the block may never be stored. */
-void download_prefetch_block(struct download_series *series, struct prefetch *prefetch,
-			     struct element_download *element)
-{
-	AUTO_BUFFER arguments = BUFFER_INIT(FILE_MESSAGE_MAX);
-	struct results_page page;
-	struct results_reader reader;
-
-	if (results_page_decode(buffer_bytes(&element->page), &page) != OK || page.count != 1 ||
-	    !page.sources[0].keeps_promise ||
-	    id_map_find(&series->unreachable, page.sources[0].worker) != ID_MAP_NONE)
-		return;
-	results_reader_init(&reader, &page.sources[0], false);
-	accept_compression(&reader, series->c);
-	results_reader_encode(&reader, &arguments);
-	prefetch_send(prefetch, series->c, RPC_OUTPUT, reader.source.worker,
-		      buffer_bytes(&arguments), &element->first_block);
-	results_reader_fini(&reader);
+	download_stage_close(&series->stage);
+	archive_fetcher_fini(&series->fetcher);
 }
 
 static enum download_outcome outcome_of(const struct downloader *d, int code)
@@ -718,7 +621,8 @@ int download_element(struct download_series *series, struct element_download *el
 			       .directory = element->directory,
 			       .series = series,
 			       .element = element,
-			       .unreachable = &series->unreachable};
+			       .fetcher = &series->fetcher,
+			       .stage = &series->stage};
 	const int code = download(&d, id_text(element->job).s);
 
 	element->outcome = outcome_of(&d, code);
@@ -728,10 +632,4 @@ int download_element(struct download_series *series, struct element_download *el
 	if (client_is_interrupted(d.c))
 		return EXIT_INTERRUPTED;
 	return code == EXIT_DENIED || d.c->fd < 0 ? code : EXIT_OK;
-}
-
-void element_download_fini(struct element_download *element)
-{
-	buffer_fini(&element->page);
-	buffer_fini(&element->first_block);
 }

@@ -1,13 +1,12 @@
 /* Copies the result files of an ended job or array from its workers. */
 #pragma once
 
-#include "cli/client/prefetch.h"
+#include "cli/job/files/download_stage.h"
 #include "cli/job/sweep/series_unpacker.h"
-#include "core/base/id_map.h"
 #include "sched/api/files.h"
 
 /* Creates `directory` if necessary. Copies what it can, prints what it cannot, and returns the exit
- * code. */
+ * code. It takes what it can from the array's stage, and removes that after a complete copy. */
 int download_results(struct client *c, const char *job, const char *directory);
 
 /* --- Element by element. The client must catch interrupts. --- */
@@ -15,8 +14,9 @@ int download_results(struct client *c, const char *job, const char *directory);
 struct download_series {
 	struct client *c;
 	struct series_unpacker unpacker;
-	struct id_map unreachable; /* workers not to wait for again */
-	uint32_t report_count;     /* only the first messages are printed */
+	struct archive_fetcher fetcher;
+	struct download_stage stage; /* the caller may open it */
+	uint32_t report_count;       /* only the first messages are printed */
 };
 
 /* What has become of an element's files. */
@@ -34,8 +34,6 @@ struct element_download {
 	struct id job;
 	const char *directory;
 	bool has_succeeded; /* otherwise its failure explains a path without a file */
-	struct buffer page; /* responses that have been prefetched, or empty */
-	struct buffer first_block;
 
 	enum download_outcome outcome;
 	bool lacks_path; /* it left no file for a required path */
@@ -45,14 +43,8 @@ struct element_download {
 
 void download_series_init(struct download_series *series, struct client *c);
 void download_series_fini(struct download_series *series);
-/* Both are optional, and the second needs the response to the first. */
-void download_prefetch_page(struct download_series *series, struct prefetch *prefetch,
-			    struct element_download *element);
-void download_prefetch_block(struct download_series *series, struct prefetch *prefetch,
-			     struct element_download *element);
 /* Does not sync the files. Returns the exit code of a failure that any element would have. */
 int download_element(struct download_series *series, struct element_download *element);
-void element_download_fini(struct element_download *element);
 
 /* The files are here, so a failure only warns. */
 void download_confirm(struct client *c, const struct results_release_request *confirmation);

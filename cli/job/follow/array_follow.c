@@ -1,7 +1,7 @@
-/* Follows the elements of an array job in index order. */
+/* Follows an array. While it runs, rounds take each element's output and files as it ends, and the first
+ * element that has not ended is followed live. The rest are taken in index order once it has ended. */
 #include "cli/job/follow/array_follow.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -13,37 +13,31 @@
 #include "cli/base/status_line.h"
 #include "cli/client/arguments.h"
 #include "cli/client/failover.h"
-#include "cli/client/pipeline.h"
+#include "cli/job/files/early_download.h"
+#include "cli/job/follow/array_output.h"
 #include "cli/job/follow/live_progress.h"
-#include "cli/job/follow/printer.h"
 #include "cli/job/follow/started_elements.h"
 #include "core/base/limits.h"
-#include "sched/api/column_reader.h"
 #include "sched/api/files.h"
-#include "sched/api/job_columns.h"
-#include "sched/api/jobs.h"
-#include "sched/proto/exec/output_index.h"
 
-#define REQUEST_TIMEOUT_MS  10000
-#define POLL_INTERVAL_MS    200u /* while waiting for an element to start */
-#define LOOKAHEAD_OUTAGE_MS 1000
-#define RELEASE_TIMEOUT_MS  1000
-#define LOOKAHEAD_COUNT     256u
+#define RELEASE_TIMEOUT_MS 1000
+/* Beyond this, the element that is followed live waits for the reader. It might never stop printing. */
+#define HEAD_BACKLOG_MAX (256u << 20)
+#define IDLE_TICK_MS     1000
 
-struct element_output {
-	uint32_t index;
-	bool is_complete; /* the element has ended, and `text` is all its output */
-	uint32_t stream;
-	struct buffer text;
-};
+struct array_follower {
+	struct element_rounds rounds;
+	struct ordered_output ordered;
+	struct array_output output;
+	struct early_download *download; /* may be NULL */
+	uint32_t listed_end_count;       /* when the elements out of turn were last listed */
 
-/* The short output of ended elements, fetched in bulk from the tails in their status. Following them
- * one by one is slower than a cluster runs them. */
-struct array_lookahead {
-	struct id array;
-	const struct job_array *range;
-	struct element_output elements[LOOKAHEAD_COUNT];
-	uint32_t count, next;
+	/* The head has a connection of its own, whose poller goes on with the rounds. */
+	struct client head_client;
+	struct follow_options head_options;
+	uint32_t unavailable_head; /* following it has failed */
+	int64_t next_round_ms;
+	int round_code;
 };
 
 static void set_reader(struct client *c, struct id array, struct array_reader_request request,
@@ -88,261 +82,195 @@ void array_reading_end(struct client *c, const struct follow_options *options, b
 	memcpy(c->error, error, sizeof(error));
 }
 
-/* Fetch the status of the array, or of one element if `element` is not NULL. */
-static int fetch_status(struct client *c, struct id array, const uint32_t *element, uint64_t cursor,
-			struct job_status *out)
+/* --- Rounds --- */
+
+static int visit_batch(struct array_follower *f, const uint32_t *positions, uint32_t count)
 {
-	struct job_wait_request request = {.cursor = cursor,
-					   .wait_ms = cursor && !element ? POLL_INTERVAL_MS : 0};
-	struct bytes body;
-	size_t len = strlen(id_format(array, request.prefix));
+	const int code = array_output_take_ended(&f->output, positions, count);
+	uint32_t index;
 
-	if (element)
-		snprintf(request.prefix + len, sizeof(request.prefix) - len, ".%u", *element);
-	const struct bytes arguments = ARGUMENTS(job_wait_request_encode, &request);
-	int code = client_call(c, RPC_JOB_WAIT, id_none, arguments, REQUEST_TIMEOUT_MS, &body);
-	return code == EXIT_OK && job_status_decode(body, out) != OK ? EXIT_ERROR : code;
-}
-
-/* Wait until the element has started, across director changes and agent restarts. Returns
- * EXIT_ERROR if it will never start or has been evicted from the job history. */
-static int wait_for_element(struct client *c, const struct follow_options *options, uint32_t index,
-			    struct id *out)
-{
-	struct job_status element, array = {.state = JOB_QUEUED};
-	struct retry retry = retry_forever(RETRY_REQUEST);
-
-	for (;;) {
-		int code = fetch_status(c, options->job, &index, 0, &element);
-
-		if (code == EXIT_OK)
-			*out = element.job;
-		if (code == EXIT_OK || *options->interrupted)
-			return code == EXIT_OK ? code : EXIT_INTERRUPTED;
-		if (code == EXIT_ERROR && job_state_is_ended(array.state))
-			return code;
-		code = fetch_status(c, options->job, NULL, array.cursor, &array);
-		if (c->fd < 0 && !client_reconnect(c, AGENT_RESTART_TIMEOUT_MS))
-			return EXIT_UNAVAILABLE;
-		if (code == EXIT_ERROR || code == EXIT_DENIED)
-			return code;
-		if (client_is_retryable(code))
-			(void)retry_wait(&retry);
-	}
-}
-
-/* `reached` counts the elements before the first that has never had a committed record. */
-static int fetch_range(struct client *c, struct id array, struct buffer *storage,
-		       struct job_array *out, uint32_t *reached)
-{
-	char name[ID_TEXT_LEN + 1];
-	AUTO_TABLE table = {0};
-	const struct bytes arguments = ARGUMENTS(job_request_encode, id_format(array, name));
-	struct bytes body;
-
-	int code = client_call(c, RPC_JOB, id_none, arguments, REQUEST_TIMEOUT_MS, &body);
-	if (code != EXIT_OK)
+	if (code != EXIT_OK || !f->download)
 		return code;
-	if (table_decode(body, &table) != OK)
-		return client_fail(c, EXIT_ERROR, BAD_RESPONSE_MESSAGE);
-	const struct bytes indexes =
-		column_read(&table, 0, &job_columns[JOB_COLUMN_ARRAY_INDEXES]).text;
-	const struct listing_cell next =
-		column_read(&table, 0, &job_columns[JOB_COLUMN_ARRAY_NEXT]);
-	const uint32_t waiting =
-		(uint32_t)column_read(&table, 0, &job_columns[JOB_COLUMN_ARRAY_WAITING]).number;
-	if (indexes.len == 0 || job_array_parse_list(indexes, storage, out))
-		return client_fail(c, EXIT_ERROR, BAD_RESPONSE_MESSAGE);
-	*reached = next.number <= out->last ? job_array_position(out, (uint32_t)next.number)
-					    : job_array_count(out) - waiting;
+	for (uint32_t i = 0; i < count; i++)
+		if (element_rounds_has_ended(&f->rounds, positions[i]) &&
+		    job_array_at(&f->rounds.job.range, positions[i], &index))
+			early_download_add(f->download, index);
 	return EXIT_OK;
 }
 
-/* Why an element was not found. */
-enum absence {
-	ABSENCE_PRUNED,    /* it has left the history */
-	ABSENCE_HELD,      /* its array has passed it, and has ended without starting it */
-	ABSENCE_UNREACHED, /* of the elements after it, only those out of turn have started */
-};
-
-/* Updates `reached` if the caller has waited for the element. */
-static int explain_absence(struct client *c, const struct follow_options *options,
-			   const struct job_array *range, uint32_t index, uint32_t *reached,
-			   enum absence *out)
+/* Elements that wait for those of another array start in any order. */
+static int visit_out_of_turn(struct array_follower *f)
 {
-	const uint32_t position = job_array_position(range, index);
-	struct job_array current = {0};
-	AUTO_BUFFER storage = {0};
-	struct job_status status;
+	const struct element_rounds *rounds = &f->rounds;
+	struct started_elements started;
+	uint32_t positions[PREFETCH_BATCH_MAX], count = 0, first;
 
-	if (position >= *reached && options->until_end) {
-		const int code = fetch_range(c, options->job, &storage, &current, reached);
+	if (rounds->ended_count >= rounds->counts.ended ||
+	    rounds->counts.ended == f->listed_end_count ||
+	    !job_array_at(&rounds->job.range, rounds->counts.started, &first))
+		return EXIT_OK;
+	f->listed_end_count = rounds->counts.ended;
+	int code = started_elements_fetch(rounds->c, rounds->job.job, first, &started);
+
+	for (uint32_t i = 0; code == EXIT_OK && i < started.count; i++) {
+		if (!job_array_contains(&rounds->job.range, started.indexes[i]))
+			continue;
+		positions[count] = job_array_position(&rounds->job.range, started.indexes[i]);
+		count += !element_rounds_has_ended(rounds, positions[count]);
+		if (count == PREFETCH_BATCH_MAX) {
+			code = visit_batch(f, positions, count);
+			count = 0;
+		}
+	}
+	free(started.indexes);
+	return code == EXIT_OK && count > 0 ? visit_batch(f, positions, count) : code;
+}
+
+static int visit_ended(struct array_follower *f)
+{
+	uint32_t positions[PREFETCH_BATCH_MAX], count;
+
+	while (!f->output.is_closed &&
+	       (count = element_rounds_next_batch(&f->rounds, positions)) > 0) {
+		const int code = visit_batch(f, positions, count);
 
 		if (code != EXIT_OK)
 			return code;
 	}
-	if (position >= *reached)
-		*out = ABSENCE_UNREACHED;
-	else if (fetch_status(c, options->job, &index, JOB_CURSOR_UNTIL_ENDED, &status) ==
-			 EXIT_OK &&
-		 !job_state_is_ended(status.state))
-		*out = ABSENCE_HELD;
-	else
-		*out = ABSENCE_PRUNED;
-	return EXIT_OK;
+	return f->output.is_closed ? EXIT_OK : visit_out_of_turn(f);
 }
 
-static enum err encode_request(void *context, uint32_t item, struct buffer *arguments)
+/* After element_rounds_begin(). */
+static int finish_round(struct array_follower *f)
 {
-	const struct array_lookahead *ahead = context;
-	struct job_wait_request request = {0};
+	int code = f->output.ordered || f->download ? visit_ended(f) : EXIT_OK;
 
-	snprintf(request.prefix, sizeof(request.prefix), "%s.%u", id_text(ahead->array).s,
-		 ahead->elements[item].index % (ARRAY_INDEX_MAX + 1));
-	return job_wait_request_encode(&request, arguments);
-}
-
-static bool handle_status(void *context, uint32_t item, const struct rpc_response *response)
-{
-	struct element_output *element = &((struct array_lookahead *)context)->elements[item];
-	struct job_status status;
-
-	if (response->code != EXIT_OK || job_status_decode(response->body, &status) != OK ||
-	    status.state != JOB_DONE || status.step_count > 1)
-		return true;
-	const struct bytes tail = status.err_size > 0 ? status.err_tail : status.out_tail;
-
-	/* Only the worker knows how two streams interleave. */
-	element->stream = status.err_size > 0 ? STREAM_ERR : STREAM_OUT;
-	element->is_complete = status.out_size + status.err_size == tail.len &&
-			       buffer_append(&element->text, tail) == OK;
-	return true;
-}
-
-static void array_lookahead_fini(struct array_lookahead *ahead)
-{
-	while (ahead->count > 0)
-		buffer_fini(&ahead->elements[--ahead->count].text);
-	ahead->next = 0;
-}
-
-static void fetch_ahead(struct array_lookahead *ahead, struct client *c, uint32_t index)
-{
-	struct pipeline pipeline = {.method = RPC_JOB_WAIT,
-				    .outage_ms = LOOKAHEAD_OUTAGE_MS,
-				    .context = ahead,
-				    .encode = encode_request,
-				    .handle = handle_status};
-
-	array_lookahead_fini(ahead);
-	for (; ahead->count < LOOKAHEAD_COUNT && index <= ahead->range->last;
-	     index = job_array_next(ahead->range, index))
-		ahead->elements[ahead->count++] =
-			(struct element_output){.index = index, .text.limit = OUTPUT_TAIL_MAX};
-	pipeline.item_count = ahead->count;
-	/* The first elements of a new array have not ended yet. Following them reports any failure. */
-	if (ahead->elements[0].index != ahead->range->first)
-		(void)!pipeline_run(&pipeline, c);
-}
-
-/* Call for every index in order. Returns NULL if the element has to be followed instead. */
-static const struct element_output *array_lookahead_next(struct array_lookahead *ahead,
-							 struct client *c, uint32_t index)
-{
-	if (ahead->next == ahead->count)
-		fetch_ahead(ahead, c, index);
-	const struct element_output *element = &ahead->elements[ahead->next++];
-
-	return element->is_complete ? element : NULL;
-}
-
-static int follow_element(struct client *c, const struct follow_options *options,
-			  struct array_lookahead *ahead, uint32_t index, struct follow_result *out)
-{
-	const struct element_output *output = array_lookahead_next(ahead, c, index);
-	struct follow_options element = *options;
-	struct printer printer;
-
-	if (output) {
-		printer_init(&printer, false, false);
-		printer_write(&printer, output->stream, 0, buffer_bytes(&output->text));
-		*out = (struct follow_result){.state = JOB_DONE, .stdout_closed = printer.closed};
-		printer_fini(&printer);
-		return *options->interrupted ? EXIT_INTERRUPTED : EXIT_OK;
+	if (code == EXIT_OK && f->download && !f->output.is_closed) {
+		code = early_download_run(f->download);
+		if (f->download->count == 0)
+			element_rounds_mark_handled(&f->rounds);
 	}
-	element.report_progress = element.report_waiting = false;
-	int code = wait_for_element(c, options, index, &element.job);
-
-	return code == EXIT_OK ? follow_job(c, &element, out) : code;
-}
-
-static void add_result(struct follow_result *total, const struct follow_result *element)
-{
-	total->output_lost |= element->output_lost;
-	total->output_cut |= element->output_cut;
-	total->stdout_closed |= element->stdout_closed;
-}
-
-static int follow_out_of_turn(struct client *c, const struct follow_options *options,
-			      uint32_t after, struct follow_result *out)
-{
-	struct follow_options element = *options;
-	struct started_elements started;
-	int code = started_elements_fetch(c, options->job, after, &started);
-
-	element.report_progress = element.report_waiting = false;
-	for (uint32_t i = 0; code == EXIT_OK && i < started.count && !out->stdout_closed; i++) {
-		struct follow_result result;
-
-		element.job = job_array_element_id(options->job, started.indexes[i]);
-		code = follow_job(c, &element, &result);
-		add_result(out, &result);
-	}
-	free(started.indexes);
+	f->next_round_ms = monotonic_ms() + element_rounds_next_pause_ms(&f->rounds);
 	return code;
 }
 
-static int follow_in_order(struct client *c, const struct follow_options *options,
-			   struct array_lookahead *ahead, uint32_t reached,
-			   struct follow_result *out)
+static int run_round(struct array_follower *f)
 {
-	const struct job_array *range = ahead->range;
+	const int code = element_rounds_begin(&f->rounds);
 
-	for (uint32_t i = range->first; i <= range->last && !out->stdout_closed;
-	     i = job_array_next(range, i)) {
-		struct follow_result result = {0};
-		enum absence absence;
-		int code = follow_element(c, options, ahead, i, &result);
-
-		if (code == EXIT_OK) {
-			add_result(out, &result);
-			continue;
-		}
-		if (code == EXIT_ERROR)
-			code = explain_absence(c, options, range, i, &reached, &absence);
-		if (code != EXIT_OK)
-			return code;
-		if (absence == ABSENCE_PRUNED)
-			out->output_lost = true;
-		if (absence == ABSENCE_UNREACHED)
-			return follow_out_of_turn(c, options, i, out);
-	}
+	if (code != EXIT_OK || !f->rounds.counts.has_ended)
+		return code == EXIT_OK ? finish_round(f) : code;
+	f->next_round_ms = monotonic_ms() + IDLE_TICK_MS;
 	return EXIT_OK;
 }
 
-static int follow_elements(struct client *c, const struct follow_options *options,
-			   const struct job_array *range, uint32_t reached,
-			   struct follow_result *out)
+static void print_backlog(struct array_follower *f, int wake_fd)
 {
-	struct array_lookahead ahead = {.array = options->job, .range = range};
+	ordered_output_print(&f->ordered, f->next_round_ms, wake_fd);
+	f->output.is_closed = f->ordered.printer.closed;
+}
 
-	array_reading_begin(c, options->job);
-	const int code = follow_in_order(c, options, &ahead, reached, out);
+/* --- The head --- */
 
-	array_reading_end(c, options, code == EXIT_OK && !out->stdout_closed);
-	array_lookahead_fini(&ahead);
-	out->output_lost |= code == EXIT_ERROR;
-	return code == EXIT_ERROR ? EXIT_OK : code;
+static bool must_stop(const struct array_follower *f)
+{
+	return f->round_code != EXIT_OK || f->output.is_closed || *f->ordered.interrupted;
+}
+
+/* Runs whenever follow_job() would wait for the head. */
+static int tick_beside_head(void *context)
+{
+	static volatile sig_atomic_t stopped = 1;
+	struct array_follower *f = context;
+	struct client *c = &f->head_client;
+	bool is_head_ahead;
+
+	if (c->release
+		    .is_awaited) /* a request waits to be sent, and a round would reuse its buffer */
+		return IDLE_TICK_MS;
+	if (!client_flush(c))
+		return 0;
+	do {
+		if (monotonic_ms() >= f->next_round_ms)
+			f->round_code = run_round(f);
+		is_head_ahead = f->ordered.head_backlog > HEAD_BACKLOG_MAX;
+		print_backlog(f, is_head_ahead ? -1 : c->fd);
+	} while (is_head_ahead && !must_stop(f));
+	if (must_stop(f)) {
+		f->head_options.interrupted = c->interrupted = &stopped;
+		f->next_round_ms = INT64_MAX;
+		return 0;
+	}
+	return ordered_output_has_backlog(&f->ordered) ? 0 : timeout_until(f->next_round_ms);
+}
+
+static bool take_no_response(void *context, uint64_t request_id,
+			     const struct rpc_response *response)
+{
+	(void)context, (void)request_id, (void)response;
+	return false;
+}
+
+static int follow_head(struct array_follower *f)
+{
+	const struct client_poller poller = {f, tick_beside_head, take_no_response};
+	const uint32_t head = f->ordered.head;
+	struct client *c = &f->head_client;
+
+	if (c->fd < 0 && !client_reconnect(c, 0)) {
+		element_rounds_wait(&f->rounds, f->rounds.pause_ms);
+		return EXIT_OK;
+	}
+	f->head_options = *f->output.options;
+	f->output.followed_position = head;
+	c->poller = &poller;
+	const int code = array_output_follow(&f->output, c, &f->head_options, head);
+
+	c->poller = NULL;
+	f->output.followed_position = NO_POSITION;
+	if (must_stop(f))
+		return *f->ordered.interrupted ? EXIT_INTERRUPTED : f->round_code;
+	if (code == EXIT_ERROR)
+		f->unavailable_head = head;
+	if (code == EXIT_OK || code == EXIT_ERROR)
+		return EXIT_OK;
+	return client_fail(f->rounds.c, code, c->error);
+}
+
+/* A head that ends within a round is not worth requests of its own. One that has ended is still there
+ * if there was no room for it. */
+static bool should_follow_head(const struct array_follower *f, uint32_t earlier_head)
+{
+	const uint32_t head = f->ordered.head;
+
+	return f->output.ordered && head < f->rounds.counts.started &&
+	       head != f->unavailable_head &&
+	       (head == earlier_head || element_rounds_has_ended(&f->rounds, head));
+}
+
+/* --- `witan run` --- */
+
+/* After the first element_rounds_begin(). */
+static int follow_while_running(struct array_follower *f)
+{
+	uint32_t earlier_head = NO_POSITION;
+	int code = f->rounds.counts.has_ended ? EXIT_OK : finish_round(f);
+
+	while (code == EXIT_OK && !f->rounds.counts.has_ended && !f->output.is_closed) {
+		const bool follows_head = should_follow_head(f, earlier_head);
+
+		earlier_head =
+			f->ordered.head < f->rounds.counts.started ? f->ordered.head : NO_POSITION;
+		if (follows_head)
+			code = follow_head(f);
+		else if (ordered_output_has_backlog(&f->ordered))
+			print_backlog(f, -1);
+		else
+			element_rounds_wait(&f->rounds, f->rounds.pause_ms);
+		if (code == EXIT_OK && !f->output.is_closed)
+			code = run_round(f);
+	}
+	return code;
 }
 
 static bool is_stdout_discarded(void)
@@ -353,32 +281,71 @@ static bool is_stdout_discarded(void)
 	       S_ISCHR(out.st_mode) && out.st_rdev == null.st_rdev;
 }
 
-static int follow_to_end(struct client *c, const struct follow_options *options,
-			 struct follow_result *out)
+static int begin_first_round(struct element_rounds *rounds)
 {
-	struct follow_options parent = *options;
-	struct follow_result elements = {0};
-	struct job_array range = {0};
-	AUTO_BUFFER indexes = {0};
-	uint32_t reached = 0;
-	int code = fetch_range(c, options->job, &indexes, &range, &reached);
+	const int code = element_rounds_begin(rounds);
 
-	parent.wait_for_array = true;
-	if (code == EXIT_OK && job_array_count(&range) > HISTORY_MAX && is_stdout_discarded()) {
-		fail(EXIT_OK,
-		     "the array is too large to stream its output; use `witan logs %s.INDEX`",
-		     id_text(options->job).s);
-		array_reading_finish(c, options->job);
-	} else if (code == EXIT_OK) {
-		code = follow_elements(c, options, &range, reached, &elements);
+	if (code == EXIT_OK && !rounds->job.is_array)
+		return client_fail(rounds->c, EXIT_ERROR, BAD_RESPONSE_MESSAGE);
+	return code;
+}
+
+static int take_all_output(struct array_follower *f)
+{
+	struct client *c = f->rounds.c;
+	const struct follow_options *options = f->output.options;
+	uint32_t unused;
+
+	array_reading_begin(c, options->job);
+	int code = follow_while_running(f);
+
+	if (code == EXIT_OK && !f->output.is_closed)
+		code = array_output_take_in_order(&f->output, &f->rounds.job.range, UINT32_MAX,
+						  &unused);
+	if (code != EXIT_INTERRUPTED) { /* also what has arrived before a failure */
+		ordered_output_skip_to(&f->ordered, code == EXIT_OK ? UINT32_MAX : 0);
+		ordered_output_drain(&f->ordered);
 	}
-	if (code != EXIT_OK || elements.stdout_closed) {
-		*out = elements;
+	f->output.is_closed = f->ordered.printer.closed;
+	if (*options->interrupted)
+		code = EXIT_INTERRUPTED;
+	array_reading_end(c, options, code == EXIT_OK && !f->output.is_closed);
+	f->output.is_lost = f->output.is_lost || code == EXIT_ERROR;
+	return code == EXIT_ERROR ? EXIT_OK : code;
+}
+
+static int follow_elements(struct array_follower *f)
+{
+	const struct id array = f->output.options->job;
+	const int code = begin_first_round(&f->rounds);
+
+	if (code != EXIT_OK)
+		return code;
+	if (job_array_count(&f->rounds.job.range) <= HISTORY_MAX || !is_stdout_discarded())
+		return take_all_output(f);
+	fail(EXIT_OK, "the array is too large to stream its output; use `witan logs %s.INDEX`",
+	     id_text(array).s);
+	array_reading_finish(f->rounds.c, array);
+	f->output.ordered = NULL;
+	return f->download ? follow_while_running(f) : EXIT_OK;
+}
+
+static int follow_to_end(struct array_follower *f, struct follow_result *out)
+{
+	struct follow_options parent = *f->output.options;
+	int code = follow_elements(f);
+
+	/* After an interrupt, the array waits for the command that continues. */
+	if (code != EXIT_INTERRUPTED)
+		element_rounds_stop_confirming(&f->rounds);
+	if (code != EXIT_OK || f->output.is_closed) {
+		*out = (struct follow_result){.stdout_closed = f->output.is_closed};
 		return code;
 	}
-	code = follow_job(c, &parent, out);
-	out->output_cut = elements.output_cut;
-	if (elements.output_lost && out->state != JOB_CANCELLED) {
+	parent.wait_for_array = true;
+	code = follow_job(f->rounds.c, &parent, out);
+	out->output_cut = f->output.is_cut;
+	if (f->output.is_lost && out->state != JOB_CANCELLED) {
 		out->output_lost = true;
 		fail(EXIT_OK, "the output of some elements is no longer available; submit them "
 			      "again to get it");
@@ -386,114 +353,70 @@ static int follow_to_end(struct client *c, const struct follow_options *options,
 	return code;
 }
 
-int follow_array(struct client *c, const struct follow_options *options, struct follow_result *out)
+static struct client unconnected_twin(const struct client *c)
+{
+	struct client twin = {.fd = -1,
+			      .next_request_id = 1,
+			      .remote = c->remote,
+			      .was_connected = true,
+			      .wait = c->wait,
+			      .interrupted = c->interrupted};
+
+	memcpy(twin.path, c->path, sizeof(twin.path));
+	return twin;
+}
+
+int follow_array(struct client *c, const struct follow_options *options, bool stages_files,
+		 struct follow_result *out)
 {
 	const struct id_text id = id_text(options->job);
 	const char *const jobs[] = {id.s};
 	struct follow_options array = *options;
+	struct array_follower f = {.head_client = unconnected_twin(c),
+				   .unavailable_head = NO_POSITION};
+	struct early_download download;
 	struct live_progress *progress = options->report_progress && !status_line_is_stdout_piped()
 						 ? live_progress_open(c, jobs, 1)
 						 : NULL;
 
 	if (progress)
 		array.report_progress = array.report_waiting = false;
-	const int code = follow_to_end(c, &array, out);
+	element_rounds_init(&f.rounds, c, options->job);
+	ordered_output_init(&f.ordered, options->interrupted);
+	f.output = array_output_of(&f.rounds, &array, &f.ordered);
+	if (stages_files) {
+		early_download_init(&download, &f.rounds);
+		f.download = &download;
+	}
+	const int code = follow_to_end(&f, out);
 
+	if (stages_files)
+		early_download_fini(&download);
+	client_close(&f.head_client);
+	ordered_output_fini(&f.ordered);
+	element_rounds_fini(&f.rounds);
 	live_progress_close(progress);
 	return code;
 }
 
 /* --- `witan logs` --- */
 
-/* Returns EXIT_ERROR if the element has no record. */
-static int print_labelled(struct client *c, const struct follow_options *options, uint32_t index,
-			  struct follow_result *out)
-{
-	volatile sig_atomic_t never_interrupted = 0;
-	struct follow_options element = *options;
-	struct job_status status;
-	char label[16];
-	int code;
-
-	snprintf(label, sizeof(label), "%u: ", index);
-	element.interrupted = &never_interrupted;
-	if (options->until_end)
-		code = wait_for_element(c, &element, index, &status.job);
-	else
-		code = fetch_status(c, options->job, &index, 0, &status);
-	if (code != EXIT_OK)
-		return code;
-	element.job = status.job;
-	element.label = label;
-	element.interrupted = options->interrupted;
-	return follow_job(c, &element, out);
-}
-
-static int print_out_of_turn(struct client *c, const struct follow_options *options,
-			     const struct job_array *selected, uint32_t after,
-			     struct array_logs *out)
-{
-	struct follow_result result = {0};
-	struct started_elements started;
-	int code = started_elements_fetch(c, options->job, after, &started);
-
-	for (uint32_t i = 0; code == EXIT_OK && i < started.count && !result.stdout_closed; i++) {
-		if (!job_array_contains(selected, started.indexes[i]))
-			continue;
-		code = print_labelled(c, options, started.indexes[i], &result);
-		out->lost += code == EXIT_ERROR || follow_has_gap(&result);
-		if (code == EXIT_ERROR)
-			code = EXIT_OK;
-	}
-	free(started.indexes);
-	return code;
-}
-
-static int print_elements(struct client *c, const struct follow_options *options,
-			  const struct job_array *range, const struct job_array *selected,
-			  uint32_t reached, struct array_logs *out)
-{
-	struct follow_result result = {0};
-
-	for (uint32_t i = selected->first, visited = 0;
-	     i <= selected->last && !result.stdout_closed; i = job_array_next(selected, i)) {
-		enum absence absence;
-
-		if (visited++ == ARRAY_LOGS_MAX) {
-			out->next_index = i;
-			break;
-		}
-		if (!job_array_contains(range, i))
-			continue;
-		int code = print_labelled(c, options, i, &result);
-
-		if (code == EXIT_OK) {
-			out->lost += follow_has_gap(&result);
-			continue;
-		}
-		if (code == EXIT_ERROR)
-			code = explain_absence(c, options, range, i, &reached, &absence);
-		if (code != EXIT_OK)
-			return code;
-		if (absence == ABSENCE_UNREACHED)
-			return print_out_of_turn(c, options, selected, i, out);
-		out->lost += absence == ABSENCE_PRUNED;
-	}
-	return EXIT_OK;
-}
-
 int follow_array_logs(struct client *c, const struct follow_options *options,
 		      const struct job_array *selected, struct array_logs *out)
 {
-	struct job_array range = {0};
-	AUTO_BUFFER indexes = {0};
-	uint32_t reached = 0;
+	struct element_rounds rounds;
+	struct array_output output = array_output_of(&rounds, options, NULL);
 
 	*out = (struct array_logs){0};
-	int code = fetch_range(c, options->job, &indexes, &range, &reached);
+	element_rounds_init(&rounds, c, options->job);
+	if (!options->until_end)
+		rounds.outage_ms = FAILOVER_WAIT_MS;
+	int code = begin_first_round(&rounds);
 
 	if (code == EXIT_OK)
-		code = print_elements(c, options, &range, selected ? selected : &range, reached,
-				      out);
+		code = array_output_take_in_order(&output, selected ? selected : &rounds.job.range,
+						  ARRAY_LOGS_MAX, &out->next_index);
+	out->lost = output.incomplete_count;
+	element_rounds_fini(&rounds);
 	return code;
 }

@@ -11,11 +11,12 @@ void array_reading_end(struct client *c, const struct follow_options *options, b
 void array_reading_finish(struct client *c, struct id array);
 
 /* Like follow_job(), where options->job is an array. The result is that of the whole array.
- * report_progress shows the counts of its elements on a terminal. */
-MUST_USE int follow_array(struct client *c, const struct follow_options *options,
+ * report_progress shows the counts of its elements on a terminal. With `stages_files`, it also fetches
+ * files for a later download_results() in the current directory (cli/job/files/early_download.h). */
+MUST_USE int follow_array(struct client *c, const struct follow_options *options, bool stages_files,
 			  struct follow_result *out);
 
-/* Indexes for one call. Each costs a few requests. */
+/* Indexes for one call. */
 #define ARRAY_LOGS_MAX 10000u
 
 struct array_logs {

@@ -10,7 +10,7 @@
 #include "sched/api/job_columns.h"
 #include "sched/api/jobs.h"
 
-static void add_page(const struct table *page, uint32_t after, struct started_elements *out)
+static void add_page(const struct table *page, uint32_t first, struct started_elements *out)
 {
 	for (uint32_t row = 0; row < page->row_count; row++) {
 		const uint64_t index =
@@ -18,7 +18,7 @@ static void add_page(const struct table *page, uint32_t after, struct started_el
 		const uint64_t attempt =
 			column_read(page, row, &job_columns[JOB_COLUMN_ATTEMPT]).number;
 
-		if (index <= after || index > ARRAY_INDEX_MAX || attempt == 0)
+		if (index < first || index > ARRAY_INDEX_MAX || attempt == 0)
 			continue;
 		GROW(out->indexes, out->capacity, out->count + 1, 16);
 		out->indexes[out->count++] = (uint32_t)index;
@@ -32,7 +32,7 @@ static int compare_indexes(const void *a, const void *b)
 	return (x > y) - (x < y);
 }
 
-int started_elements_fetch(struct client *c, struct id array, uint32_t after,
+int started_elements_fetch(struct client *c, struct id array, uint32_t first,
 			   struct started_elements *out)
 {
 	const struct job_list_request request = {.all = true};
@@ -47,7 +47,7 @@ int started_elements_fetch(struct client *c, struct id array, uint32_t after,
 
 		if (code != EXIT_OK)
 			return code;
-		add_page(&page, after, out);
+		add_page(&page, first, out);
 	}
 	if (out->count > 0)
 		qsort(out->indexes, out->count, sizeof(*out->indexes), compare_indexes);

@@ -10,7 +10,7 @@ struct started_elements {
 	uint32_t count, capacity;
 };
 
-/* Those in the job history whose index is above `after`. Returns the exit code, with the client's
+/* Those in the job history whose index is at least `first`. Returns the exit code, with the client's
  * `error` set on failure. */
-MUST_USE int started_elements_fetch(struct client *c, struct id array, uint32_t after,
+MUST_USE int started_elements_fetch(struct client *c, struct id array, uint32_t first,
 				    struct started_elements *out);

@@ -1,16 +1,17 @@
-/* A batch takes three rounds of requests ahead: the statuses, which hold short output, the places of
- * the archives, and their first blocks. Small elements need no others. */
+/* A batch prefetches the statuses, which hold short output, the start of longer output, the places of the
+ * archives, and their first blocks. Small elements need no other requests. */
 #include "cli/job/sweep/element_store.h"
 
 #include <errno.h>
+#include <stdlib.h>
 #include <unistd.h>
 
 #include "cli/base/fail.h"
-#include "cli/client/arguments.h"
-#include "cli/job/follow/follow.h"
+#include "cli/job/follow/output_prefetch.h"
 #include "cli/job/follow/printer.h"
 #include "cli/job/sweep/row_contents.h"
 #include "core/base/bytes_ops.h"
+#include "core/base/must.h"
 #include "core/os/fd.h"
 
 #define PRINT_CHUNK_SIZE 65536u
@@ -81,7 +82,7 @@ static int follow_into(struct element_store *store, const struct element_copy *c
 	copy->entry->is_cut = result.output_cut;
 	store->has_cut_output = store->has_cut_output || result.output_cut;
 	if (result.worker_is_silent)
-		(void)!id_map_add(&store->downloads.unreachable,
+		(void)!id_map_add(&store->downloads.fetcher.unreachable,
 				  job_detail_id(copy->detail, JOB_COLUMN_WORKER_ID), 0);
 	if (result.output_lost)
 		*gap = gap_of_lost_output(copy, &result);
@@ -105,23 +106,29 @@ static int write_tails(const struct element_copy *copy, const struct job_status 
 	return EXIT_OK;
 }
 
+static struct follow_options output_options(const struct element_store *store,
+					    const struct element_copy *copy)
+{
+	return (struct follow_options){.job = copy->download.job,
+				       .quiet = true,
+				       .step = "",
+				       .label_ranks = store->label_ranks,
+				       .interrupted = store->downloads.c->interrupted};
+}
+
 /* Waits for an unreachable worker once, and not for each of its elements. */
 static int store_output(struct element_store *store, const struct element_copy *copy,
 			enum results_gap *gap)
 {
 	struct results_entry *entry = copy->entry;
 	uint32_t *const numbers[STREAM_COUNT] = {&entry->stdout_name, &entry->stderr_name};
-	struct follow_options options = {.job = copy->download.job,
-					 .quiet = true,
-					 .step = "",
-					 .label_ranks = store->label_ranks,
-					 .interrupted = store->downloads.c->interrupted};
+	struct follow_options options = output_options(store, copy);
 	const struct id worker = job_detail_id(copy->detail, JOB_COLUMN_WORKER_ID);
 	struct job_status status;
 	const bool is_in_status = read_status(copy, &status) && has_whole_output(&status);
 	int code = EXIT_OK;
 
-	if (!is_in_status && id_map_find(&store->downloads.unreachable, worker) != ID_MAP_NONE) {
+	if (!is_in_status && archive_fetcher_is_unreachable(&store->downloads.fetcher, worker)) {
 		*gap = GAP_UNREACHABLE;
 		return EXIT_OK;
 	}
@@ -253,26 +260,48 @@ static int copy_element(struct element_store *store, struct element_copy *copy)
 
 /* --- A batch --- */
 
-static void prefetch_batch(struct element_store *store, struct element_copy *batch, uint32_t count)
+struct element_prefetch {
+	const struct element_store *store;
+	struct element_copy *copy;
+	struct job_status status;
+	struct output_prefetch output;
+};
+
+static void handle_status(struct prefetch *prefetch, void *context,
+			  const struct rpc_response *response)
 {
-	struct download_series *series = &store->downloads;
-	struct prefetch prefetch = {0};
+	struct element_prefetch *p = context;
+	const struct follow_options options = output_options(p->store, p->copy);
 
-	for (struct element_copy *copy = batch; copy < batch + count; copy++) {
-		struct job_wait_request request = {0};
+	buffer_must_append(&p->copy->status, response->body);
+	if (read_status(p->copy, &p->status) && !has_whole_output(&p->status) &&
+	    !archive_fetcher_is_unreachable(&p->store->downloads.fetcher, p->status.worker))
+		output_prefetch_start(&p->output, prefetch, &options, &p->status);
+}
 
-		id_format(copy->download.job, request.prefix);
-		prefetch_send(&prefetch, series->c, RPC_JOB_WAIT, id_none,
-			      ARGUMENTS(job_wait_request_encode, &request), &copy->status);
-	}
-	prefetch_finish(&prefetch, series->c);
-	for (uint32_t i = 0; i < count; i++)
+static void prefetch_batch(struct element_store *store, struct prefetch *prefetch,
+			   struct element_copy *batch, uint32_t count)
+{
+	struct element_prefetch *all = must_calloc(count + 1, sizeof(*all));
+
+	for (uint32_t i = 0; i < count; i++) {
+		const struct id job = batch[i].download.job;
+
+		all[i].store = store;
+		all[i].copy = &batch[i];
+		buffer_init(&batch[i].status, FRAME_MAX);
+		prefetch_add(prefetch, (struct prefetch_request){
+					       .method = RPC_JOB_WAIT,
+					       .arguments = output_prefetch_status_arguments(job),
+					       .handle = handle_status,
+					       .context = &all[i]});
 		if (has_downloads(&batch[i]))
-			download_prefetch_page(series, &prefetch, &batch[i].download);
-	prefetch_finish(&prefetch, series->c);
+			archive_prefetch_job(&store->downloads.fetcher, prefetch, job);
+	}
+	prefetch_run(prefetch);
 	for (uint32_t i = 0; i < count; i++)
-		download_prefetch_block(series, &prefetch, &batch[i].download);
-	prefetch_finish(&prefetch, series->c);
+		output_prefetch_fini(&all[i].output);
+	free(all);
 }
 
 int element_store_copy(struct element_store *store, struct element_copy *batch, uint32_t count)
@@ -286,7 +315,9 @@ int element_store_copy(struct element_store *store, struct element_copy *batch, 
 			.job = job_detail_id(copy->detail, JOB_COLUMN_ID),
 			.directory = path,
 			.has_succeeded = number_of(copy, JOB_COLUMN_SUCCEEDED)};
-	prefetch_batch(store, batch, count);
+	struct prefetch *prefetch = prefetch_open(c);
+
+	prefetch_batch(store, prefetch, batch, count);
 	for (struct element_copy *copy = batch; copy < batch + count; copy++) {
 		snprintf(path, sizeof(path), "%s/%s", store->directory->path, copy->entry->name);
 		if (code == EXIT_OK && client_is_interrupted(c))
@@ -295,8 +326,8 @@ int element_store_copy(struct element_store *store, struct element_copy *batch, 
 			code = fail(EXIT_UNAVAILABLE, "%s", c->error);
 		if (code == EXIT_OK)
 			code = copy_element(store, copy);
-		element_download_fini(&copy->download);
 		buffer_fini(&copy->status);
 	}
+	prefetch_close(prefetch);
 	return code;
 }

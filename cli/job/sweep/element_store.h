@@ -26,7 +26,7 @@ struct element_copy {
 	struct buffer status; /* prefetched, or empty */
 };
 
-/* Takes up to PREFETCH_MAX elements, whose requests overlap. What one of them lacks becomes its gap.
+/* Takes up to PREFETCH_BATCH_MAX elements, whose requests overlap. What one of them lacks becomes its gap.
  * Only a failure that would repeat, such as a full disk, is returned. */
 int element_store_copy(struct element_store *store, struct element_copy *batch, uint32_t count);
 /* Writes an element's stored output to stdout and stderr. Returns false if they are closed. Sets

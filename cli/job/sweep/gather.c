@@ -1,11 +1,9 @@
 /* Gathers each element when it ends.
  *
- * While the job runs, a round reads its counts, and then visits the elements that have started until
- * it has found as many ended ones. Once the job has ended, a last round visits them all, because any
- * may have run again or be unreachable no longer.
+ * While the job runs, rounds (cli/job/follow/element_rounds.h) find the elements to visit. Once it has
+ * ended, a last round visits them all, because any may have run again or be unreachable no longer.
  *
- * An element is confirmed only after its files and its entry in the index are durable. The director
- * is told how far that has come, so that an array whose results fill the quota waits for it. */
+ * An element is confirmed only after its files and its entry in the index are durable. */
 #include "cli/job/sweep/gather.h"
 
 #include <stdlib.h>
@@ -14,27 +12,21 @@
 #include "cli/base/clock.h"
 #include "cli/base/fail.h"
 #include "cli/base/prompt.h"
-#include "cli/base/retry.h"
 #include "cli/base/shell_word.h"
 #include "cli/client/arguments.h"
-#include "cli/client/failover.h"
-#include "cli/client/pipeline.h"
 #include "cli/job/follow/array_follow.h"
+#include "cli/job/follow/element_rounds.h"
 #include "cli/job/follow/live_progress.h"
 #include "cli/job/sweep/element_store.h"
 #include "cli/job/sweep/element_values.h"
 #include "cli/job/sweep/results_table.h"
 #include "cli/job/sweep/row_contents.h"
 #include "cli/job/sweep/shared_files.h"
-#include "core/base/backoff.h"
 #include "core/base/grow.h"
 #include "core/base/must.h"
 #include "sched/api/jobs.h"
 
 #define REQUEST_TIMEOUT_MS 10000
-/* Between rounds. It doubles while no element ends. */
-#define PAUSE_MIN_MS 50u
-#define PAUSE_MAX_MS 1000u
 /* A save syncs the new files and rewrites the table, so it waits this many times as long as the
  * last one took. */
 #define SAVE_SPACING 4
@@ -44,7 +36,7 @@ struct element {
 	struct result_lines lines;  /* unless the entry borrows them from the directory */
 	struct buffer contents;     /* likewise */
 	enum results_gap gap;
-	bool has_ended, has_succeeded, is_cancelled;
+	bool has_succeeded, is_cancelled;
 	bool is_stale; /* it has been seen waiting or running since its entry was made */
 	bool needs_confirmation;
 };
@@ -52,6 +44,7 @@ struct element {
 struct gatherer {
 	struct client *c;
 	struct job_elements job;
+	struct element_rounds rounds;
 	struct gather_output *output; /* may be NULL */
 	bool is_catching_up;
 	struct shared_files shared_files; /* of the job, with its reruns */
@@ -66,81 +59,47 @@ struct gatherer {
 	struct element *elements;
 	uint32_t count, capacity;
 	struct bytes unvisited; /* the directory's entries beyond those */
-	uint32_t ended_count;
-	uint32_t first_open; /* all before it have ended */
 	uint32_t printed_count;
-	uint32_t awaited_end; /* as last announced, or 0 */
 	bool is_last_round, is_cancelled;
 
 	bool needs_save;
+	bool has_saved_unconfirmed; /* and no element has been copied since */
 	int64_t next_save_ms;
 };
 
-/* The details of some elements, or of the job. */
+/* The details of some elements. */
 struct batch {
 	struct gatherer *g;
 	uint32_t count;
-	uint32_t positions[PREFETCH_MAX];
-	struct job_detail details[PREFETCH_MAX]; /* empty if the director has forgotten one */
+	uint32_t positions[PREFETCH_BATCH_MAX];
+	struct job_detail details[PREFETCH_BATCH_MAX]; /* empty if the director has forgotten one */
 	int code;
 };
 
-/* Unlike client_call(), this waits for a director for as long as it takes. */
-static int run_pipeline(struct gatherer *g, const struct pipeline *pipeline)
+/* For a function that leaves its message in the client's `error`. */
+static int report(const struct gatherer *g, int code)
 {
-	const int code = pipeline_run(pipeline, g->c);
-
-	failover_end(g->c);
 	return code == EXIT_OK || code == EXIT_INTERRUPTED ? code : fail(code, "%s", g->c->error);
 }
 
 /* --- Saving and confirming --- */
 
-struct confirmations {
-	const struct gatherer *g;
-	uint32_t *positions;
-	uint32_t count, capacity;
-};
-
-static enum err encode_confirmation(void *context, uint32_t item, struct buffer *arguments)
-{
-	const struct confirmations *list = context;
-	const struct results_entry *entry = &list->g->elements[list->positions[item]].entry;
-	struct results_release_request request = {.receipt = entry->receipt};
-
-	snprintf(request.prefix, sizeof(request.prefix), "%.*s", (int)JOB_REF_LEN,
-		 job_elements_reference(&list->g->job, entry->index).s);
-	return results_release_request_encode(&request, arguments);
-}
-
-/* An element that has run again or left the history needs none. */
-static bool ignore_response(void *context, uint32_t item, const struct rpc_response *response)
-{
-	(void)context;
-	(void)item;
-	(void)response;
-	return true;
-}
-
 static int confirm_elements(struct gatherer *g)
 {
-	struct confirmations list = {.g = g};
+	struct element_receipt *receipts = NULL;
+	uint32_t count = 0, capacity = 0;
 
-	for (uint32_t i = 0; i < g->count; i++) {
-		if (!g->elements[i].needs_confirmation)
+	for (struct element *e = g->elements; e < g->elements + g->count; e++) {
+		if (!e->needs_confirmation)
 			continue;
-		g->elements[i].needs_confirmation = false;
-		GROW(list.positions, list.capacity, list.count + 1, 64);
-		list.positions[list.count++] = i;
+		e->needs_confirmation = false;
+		GROW(receipts, capacity, count + 1, 64);
+		receipts[count++] = (struct element_receipt){e->entry.index, e->entry.receipt};
 	}
-	const int code = run_pipeline(g, &(struct pipeline){.method = RPC_RESULTS_CONFIRM,
-							    .item_count = list.count,
-							    .context = &list,
-							    .encode = encode_confirmation,
-							    .handle = ignore_response});
+	const int code = element_rounds_confirm(&g->rounds, receipts, count);
 
-	free(list.positions);
-	return code;
+	free(receipts);
+	return report(g, code);
 }
 
 /* The directory may also have the entries of earlier jobs. */
@@ -181,14 +140,22 @@ static int save(struct gatherer *g)
 	return code;
 }
 
-/* The last round leaves its elements to one confirmation of the whole job. */
 static int save_if_due(struct gatherer *g)
 {
 	if (!g->needs_save || g->is_last_round || monotonic_ms() < g->next_save_ms)
 		return EXIT_OK;
 	const int code = save(g);
 
-	return code == EXIT_OK ? confirm_elements(g) : code;
+	g->has_saved_unconfirmed = code == EXIT_OK;
+	return code;
+}
+
+static int confirm_saved(struct gatherer *g)
+{
+	if (!g->has_saved_unconfirmed)
+		return EXIT_OK;
+	g->has_saved_unconfirmed = false;
+	return confirm_elements(g);
 }
 
 /* --- One element --- */
@@ -280,10 +247,14 @@ static void write_row(struct gatherer *g, const struct job_detail *detail, struc
 	g->needs_save = true;
 }
 
-static void mark_ended(struct gatherer *g, struct element *element)
+static void mark_ended(struct gatherer *g, const struct element *element)
 {
-	g->ended_count += !element->has_ended;
-	element->has_ended = true;
+	element_rounds_mark_ended(&g->rounds, (uint32_t)(element - g->elements));
+}
+
+static bool was_found_ended(const struct gatherer *g, const struct element *element)
+{
+	return element_rounds_has_ended(&g->rounds, (uint32_t)(element - g->elements));
 }
 
 static bool needs_no_repair(const struct gatherer *g, const struct results_entry *entry)
@@ -343,7 +314,7 @@ static bool visit_element(struct gatherer *g, const struct job_detail *detail,
 	if (attempt == 0)
 		entry->lacks_path = job_detail_cell(detail, JOB_COLUMN_DOWNLOAD).text.len > 0;
 	element->gap = is_current ? results_gap_of_stored(entry) : GAP_HELD_BACK;
-	if (!element->has_ended) /* an earlier command may not have got that far */
+	if (!was_found_ended(g, element)) /* an earlier command may not have got that far */
 		element->needs_confirmation = is_current && entry->receipt != 0;
 	/* A save would bring back to the tables what an interrupted --resume has taken out. */
 	const bool skips_save =
@@ -381,16 +352,16 @@ static bool handle_detail(void *context, uint32_t item, const struct rpc_respons
 	return true;
 }
 
-static int read_details(struct batch *batch,
-			enum err (*encode)(void *context, uint32_t item, struct buffer *arguments))
+static int read_details(struct batch *batch)
 {
-	const int code = run_pipeline(batch->g, &(struct pipeline){.method = RPC_JOB,
-								   .item_count = batch->count,
-								   .context = batch,
-								   .encode = encode,
-								   .handle = handle_detail});
+	const int code = element_rounds_run_pipeline(
+		&batch->g->rounds, (struct pipeline){.method = RPC_JOB,
+						     .item_count = batch->count,
+						     .context = batch,
+						     .encode = encode_detail_request,
+						     .handle = handle_detail});
 
-	return code == EXIT_OK ? batch->code : code;
+	return code == EXIT_OK ? batch->code : report(batch->g, code);
 }
 
 static void batch_fini(struct batch *batch)
@@ -403,10 +374,10 @@ static void batch_fini(struct batch *batch)
 
 static int visit_batch(struct gatherer *g, struct batch *batch)
 {
-	struct element_copy copies[PREFETCH_MAX];
-	struct element *copied[PREFETCH_MAX];
+	struct element_copy copies[PREFETCH_BATCH_MAX];
+	struct element *copied[PREFETCH_BATCH_MAX];
 	uint32_t count = 0;
-	int code = read_details(batch, encode_detail_request);
+	int code = read_details(batch);
 
 	for (uint32_t i = 0; code == EXIT_OK && i < batch->count; i++) {
 		struct element *element = &g->elements[batch->positions[i]];
@@ -475,7 +446,8 @@ static int print_output(struct gatherer *g, uint32_t end)
 	for (; g->output && code == EXIT_OK && g->printed_count < end; g->printed_count++) {
 		const struct element *element = &g->elements[g->printed_count];
 
-		if (!element->has_ended || (element->gap == GAP_UNREACHABLE && !g->is_last_round))
+		if (!was_found_ended(g, element) ||
+		    (element->gap == GAP_UNREACHABLE && !g->is_last_round))
 			break;
 		code = print_others_up_to(&g->store, element->entry.index, g->output);
 		if (code == EXIT_OK)
@@ -485,20 +457,6 @@ static int print_output(struct gatherer *g, uint32_t end)
 }
 
 /* --- Rounds --- */
-
-struct job_counts {
-	bool has_ended, has_downloads;
-	uint32_t started; /* the first so many elements have started, or never will */
-	uint32_t ended;
-};
-
-static enum err encode_job_request(void *context, uint32_t item, struct buffer *arguments)
-{
-	const struct batch *batch = context;
-
-	(void)item;
-	return job_request_encode(id_text(batch->g->job.job).s, arguments);
-}
 
 /* In case no element is left to name them. */
 static void read_column_names(struct gatherer *g, const struct job_detail *job)
@@ -512,127 +470,90 @@ static void read_column_names(struct gatherer *g, const struct job_detail *job)
 		name_inputs(g, &inputs);
 }
 
-static int read_counts(struct gatherer *g, struct job_counts *out)
+static int begin_round(struct gatherer *g)
 {
-	AUTO_BATCH batch = {.g = g, .count = 1};
-	const struct job_detail *job = &batch.details[0];
-	const struct job_array *range = &g->job.range;
-	const int code = read_details(&batch, encode_job_request);
+	const int code = element_rounds_begin(&g->rounds);
 
 	if (code != EXIT_OK)
-		return code;
-	if (job->body.len == 0)
-		return fail(EXIT_ERROR, "job %.8s has left the job history", id_text(g->job.job).s);
-	const struct listing_cell next = job_detail_cell(job, JOB_COLUMN_ARRAY_NEXT);
-
-	g->is_cancelled = job_detail_state(&job->table) == JOB_CANCELLED;
+		return report(g, code);
+	g->is_cancelled = job_detail_state(&g->rounds.detail.table) == JOB_CANCELLED;
 	if (g->directory->header.line.len == 0)
-		read_column_names(g, job);
-	*out = (struct job_counts){
-		.has_ended = job_detail_has_ended(job),
-		.has_downloads = job_detail_cell(job, JOB_COLUMN_DOWNLOAD).text.len > 0,
-		.started = job_array_count(range),
-		.ended = (uint32_t)(job_detail_cell(job, JOB_COLUMN_ARRAY_SUCCEEDED).number +
-				    job_detail_cell(job, JOB_COLUMN_ARRAY_FAILED).number)};
-	if (next.number <= range->last)
-		out->started = job_array_position(range, (uint32_t)next.number);
+		read_column_names(g, &g->rounds.detail);
+	archive_fetcher_forget_unreachable(&g->store.downloads.fetcher);
 	return EXIT_OK;
 }
 
-/* After a retry, any element that has ended may be running. */
-static void forget_ends(struct gatherer *g)
+/* The batch must not be empty. */
+static int gather_batch(struct gatherer *g, struct batch *batch)
 {
-	for (uint32_t i = 0; i < g->count; i++)
-		g->elements[i].has_ended = false;
-	g->ended_count = g->first_open = 0;
+	const uint32_t end = batch->positions[batch->count - 1] + 1;
+
+	while (g->count < end)
+		add_element(g);
+	int code = visit_batch(g, batch);
+
+	if (code == EXIT_OK)
+		code = save_if_due(g);
+	return code == EXIT_OK ? print_output(g, g->is_last_round ? end : g->count) : code;
 }
 
-/* Every round and batch repeats this, because it expires and a new director does not know it. An old
- * director refuses it. */
-static void announce(struct gatherer *g, uint32_t awaited_end)
+/* What a round saves last waits for the next round. If the job has ended by then, one request confirms
+ * all of it. */
+static int run_round(struct gatherer *g)
 {
-	struct results_request request = {.confirms = true, .awaited_end = awaited_end};
-
-	g->awaited_end = awaited_end;
-	id_format(g->job.job, request.prefix);
-	(void)!client_try(g->c, RPC_JOB_RESULTS, id_none,
-			  ARGUMENTS(results_request_encode, &request), REQUEST_TIMEOUT_MS, NULL);
-}
-
-/* Stops once it knows of `counts.ended` ended elements, or has visited those that have started. */
-static int run_round(struct gatherer *g, struct job_counts counts)
-{
-	int code = EXIT_OK;
-
-	id_map_fini(&g->store.downloads.unreachable);
-	id_map_init(&g->store.downloads.unreachable, WORKER_TABLE_MAX);
-	while (g->first_open < g->count && g->elements[g->first_open].has_ended)
-		g->first_open++;
-	uint32_t position = g->is_last_round ? 0 : g->first_open;
-
-	while (code == EXIT_OK && position < counts.started && g->ended_count < counts.ended) {
+	for (;;) {
 		AUTO_BATCH batch = {.g = g};
 
-		for (; position < counts.started && batch.count < PREFETCH_MAX; position++) {
-			if (position == g->count)
-				add_element(g);
-			if (g->is_last_round || !g->elements[position].has_ended)
-				batch.positions[batch.count++] = position;
-		}
-		code = visit_batch(g, &batch);
+		batch.count = element_rounds_next_batch(&g->rounds, batch.positions);
+		if (batch.count == 0)
+			return save_if_due(g);
+		int code = confirm_saved(g);
+
 		if (code == EXIT_OK)
-			code = save_if_due(g);
-		if (code == EXIT_OK)
-			code = print_output(g, g->is_last_round ? position : g->count);
-		if (code == EXIT_OK && g->awaited_end != 0 && !g->is_last_round)
-			announce(g, g->awaited_end);
+			code = gather_batch(g, &batch);
+		if (code != EXIT_OK)
+			return code;
+	}
+}
+
+static int run_last_round(struct gatherer *g)
+{
+	const uint32_t count = job_array_count(&g->job.range);
+	int code = EXIT_OK;
+
+	g->is_last_round = true;
+	for (uint32_t position = 0; code == EXIT_OK && position < count;) {
+		AUTO_BATCH batch = {.g = g};
+
+		while (position < count && batch.count < PREFETCH_BATCH_MAX)
+			batch.positions[batch.count++] = position++;
+		code = gather_batch(g, &batch);
 	}
 	return code;
 }
 
-/* Returns early if the job ends. Any failure shows again in the next round. */
-static void pause_for(struct gatherer *g, uint32_t pause_ms)
-{
-	struct job_wait_request request = {.cursor = JOB_CURSOR_UNTIL_ENDED, .wait_ms = pause_ms};
-
-	id_format(g->job.job, request.prefix);
-	if (client_try(g->c, RPC_JOB_WAIT, id_none, ARGUMENTS(job_wait_request_encode, &request),
-		       REQUEST_TIMEOUT_MS, NULL) != EXIT_OK)
-		retry_pause(RETRY_REQUEST);
-}
-
 static int follow_to_end(struct gatherer *g)
 {
-	struct job_counts counts = {0};
-	uint32_t pause_ms = 0;
-	uint32_t handled = 0; /* so many ended elements have been confirmed, or cannot be */
-	int code = read_counts(g, &counts);
-	const bool announces = g->job.is_array && counts.has_downloads && !counts.has_ended;
+	struct element_rounds *rounds = &g->rounds;
+	int code = begin_round(g);
 
-	while (code == EXIT_OK && !counts.has_ended) {
-		if (counts.ended < g->ended_count) {
-			forget_ends(g);
-			handled = 0;
-		}
-		const uint32_t ended_before = g->ended_count;
-
-		if (announces)
-			announce(g, handled + 1);
-		code = run_round(g, counts);
+	if (code == EXIT_OK && g->job.is_array && !rounds->counts.has_ended &&
+	    job_detail_cell(&rounds->detail, JOB_COLUMN_DOWNLOAD).text.len > 0)
+		element_rounds_start_confirming(rounds);
+	while (code == EXIT_OK && !rounds->counts.has_ended) {
+		code = confirm_saved(g);
 		if (code == EXIT_OK)
-			code = save_if_due(g);
+			code = run_round(g);
 		if (code != EXIT_OK)
 			break;
-		if (!g->needs_save)
-			handled = counts.ended;
-		pause_ms = backoff_next(g->ended_count > ended_before ? 0 : pause_ms, PAUSE_MIN_MS,
-					PAUSE_MAX_MS);
-		pause_for(g, pause_ms);
-		code = read_counts(g, &counts);
+		if (!g->needs_save && !g->has_saved_unconfirmed)
+			element_rounds_mark_handled(rounds);
+		element_rounds_wait(rounds, element_rounds_next_pause_ms(rounds));
+		code = begin_round(g);
 	}
 	/* After an interrupt, the array waits for the command that continues. */
-	if (announces && code != EXIT_INTERRUPTED)
-		announce(g, AWAITED_END_NONE);
+	if (code != EXIT_INTERRUPTED)
+		element_rounds_stop_confirming(rounds);
 	return code;
 }
 
@@ -666,9 +587,7 @@ static int gather_elements(struct gatherer *g, struct results_release_request *c
 
 	if (code == EXIT_OK) {
 		*confirmation = read_confirmation(g);
-		g->is_last_round = true;
-		code = run_round(g, (struct job_counts){.started = job_array_count(&g->job.range),
-							.ended = UINT32_MAX});
+		code = run_last_round(g);
 	}
 	if (code == EXIT_OK && g->output)
 		code = print_others_up_to(&g->store, UINT32_MAX, g->output);
@@ -774,6 +693,7 @@ static void gatherer_fini(struct gatherer *g)
 	element_names_fini(&g->names);
 	buffer_fini(&g->header_line);
 	buffer_fini(&g->job.range_storage);
+	element_rounds_fini(&g->rounds);
 }
 
 int gather_results(const struct command_line *line, struct client *c, const char *job,
@@ -801,6 +721,10 @@ int gather_results(const struct command_line *line, struct client *c, const char
 	if (code == EXIT_OK && !options.directory)
 		code = results_directory_open(&opened, option_value(line, "--results"), g.job.job,
 					      option_value(line, "--results-by"));
+	element_rounds_init(&g.rounds, c, g.job.job);
+	download_stage_init(&g.store.downloads.stage, g.job.job);
+	if (code == EXIT_OK)
+		code = download_stage_open(&g.store.downloads.stage, ".");
 	if (code == EXIT_OK)
 		g.shared_files = shared_files_load(g.job.job, &shared_storage);
 	if (code == EXIT_OK)

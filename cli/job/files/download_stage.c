@@ -1,0 +1,275 @@
+/* Writes and reads the files of a stage. */
+#include "cli/job/files/download_stage.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "cli/base/fail.h"
+#include "cli/job/files/spare_room.h"
+#include "core/base/minmax.h"
+#include "core/base/must.h"
+#include "core/os/directory.h"
+#include "core/os/fd.h"
+#include "sched/api/results_reader.h"
+
+#define ARCHIVES_FILE  "archives.tar"
+#define INDEX_FILE     "index"
+#define INDEX_SIZE_MAX ((size_t)STAGED_ARCHIVES_MAX * STAGED_RECORD_MAX)
+
+/* These keep the stage out of uploads and commits. */
+static const char *const ignore_files[] = {".witanignore", ".gitignore"};
+#define IGNORE_FILE_COUNT (sizeof(ignore_files) / sizeof(*ignore_files))
+
+void download_stage_init(struct download_stage *stage, struct id array)
+{
+	*stage = (struct download_stage){.array = array,
+					 .directory_fd = -1,
+					 .archives_fd = -1,
+					 .index_fd = -1,
+					 .unsynced_records = BUFFER_INIT(INDEX_SIZE_MAX)};
+}
+
+void download_stage_close(struct download_stage *stage)
+{
+	fd_close(stage->archives_fd);
+	fd_close(stage->index_fd);
+	fd_close(stage->directory_fd);
+	staged_index_fini(&stage->index);
+	buffer_fini(&stage->unsynced_records);
+	download_stage_init(stage, stage->array);
+}
+
+static void set_path(struct download_stage *stage, const char *parent)
+{
+	snprintf(stage->path, sizeof(stage->path), "%s/.witan-download-%s", parent,
+		 id_text(stage->array).s);
+}
+
+/* In a directory like /tmp, another user could have made one under this name. */
+static bool open_directory(struct download_stage *stage)
+{
+	struct stat st, parent;
+
+	stage->directory_fd = directory_open(AT_FDCWD, stage->path);
+	if (stage->directory_fd < 0 || fstat(stage->directory_fd, &st) != 0)
+		return false;
+	if (st.st_uid == geteuid())
+		return true;
+	if (fstatat(stage->directory_fd, "..", &parent, 0) == 0 && !(parent.st_mode & S_ISVTX))
+		return true;
+	errno = EPERM;
+	return false;
+}
+
+static int open_file(const struct download_stage *stage, const char *name, int flags)
+{
+	return openat(stage->directory_fd, name, flags | O_NOFOLLOW | O_CLOEXEC, 0600);
+}
+
+/* `valid_size` is that of the index without a torn end. */
+static bool open_files(struct download_stage *stage, int flags, size_t *valid_size)
+{
+	AUTO_BUFFER records = BUFFER_INIT(INDEX_SIZE_MAX);
+
+	stage->index_fd = open_file(stage, INDEX_FILE, flags);
+	if (stage->index_fd < 0 || !fd_read_all(stage->index_fd, &records))
+		return false;
+	*valid_size = staged_index_read(&stage->index, buffer_bytes(&records));
+	stage->archives_fd = open_file(stage, ARCHIVES_FILE, flags);
+	return stage->archives_fd >= 0;
+}
+
+/* --- Writing --- */
+
+static bool write_ignore_files(const struct download_stage *stage)
+{
+	for (size_t i = 0; i < IGNORE_FILE_COUNT; i++) {
+		AUTO_FD fd = open_file(stage, ignore_files[i], O_WRONLY | O_CREAT);
+
+		if (fd < 0 || !fd_write_all(fd, BYTES("*\n")))
+			return false;
+	}
+	return true;
+}
+
+/* Some file systems cannot sync a directory. */
+static bool sync_directory(int fd)
+{
+	return fsync(fd) == 0 || errno == EINVAL;
+}
+
+static bool sync_names(const struct download_stage *stage)
+{
+	AUTO_FD parent = directory_open(stage->directory_fd, "..");
+
+	if (!sync_directory(stage->directory_fd))
+		return false;
+	return parent >= 0 ? sync_directory(parent) : syncfs(stage->directory_fd) == 0;
+}
+
+static bool prepare_for_writing(struct download_stage *stage)
+{
+	size_t index_size;
+
+	if (mkdir(stage->path, 0700) != 0 && errno != EEXIST)
+		return false;
+	if (!open_directory(stage))
+		return false;
+	/* Without support for locks, there is one writer nearly always. */
+	if (flock(stage->directory_fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK)
+		return false;
+	if (!write_ignore_files(stage) ||
+	    !open_files(stage, O_RDWR | O_CREAT | O_APPEND, &index_size) ||
+	    ftruncate(stage->index_fd, (off_t)index_size) != 0)
+		return false;
+	stage->archives_size = stage->index.archives_end;
+	if (ftruncate(stage->archives_fd, (off_t)stage->archives_size) != 0)
+		return false;
+	/* An earlier command may have been ended before it synced the index. */
+	return fdatasync(stage->index_fd) == 0 && sync_names(stage);
+}
+
+bool download_stage_create(struct download_stage *stage)
+{
+	set_path(stage, ".");
+	if (prepare_for_writing(stage))
+		return true;
+	const int errnum = errno;
+
+	download_stage_close(stage);
+	errno = errnum;
+	return false;
+}
+
+bool download_stage_write(struct download_stage *stage, struct bytes entries)
+{
+	const uint64_t size = stage->archives_size + entries.len;
+
+	if (stage->index.count + RESULT_SOURCES_MAX > STAGED_ARCHIVES_MAX ||
+	    !spare_room_exists(stage->archives_fd, size, size + entries.len)) {
+		errno = ENOSPC;
+		return false;
+	}
+	stage->archives_size = size;
+	return fd_write_all(stage->archives_fd, entries);
+}
+
+void download_stage_add(struct download_stage *stage, const struct staged_archive *archive)
+{
+	staged_index_add(&stage->index, archive);
+	must_ok(staged_archive_encode(archive, &stage->unsynced_records));
+}
+
+/* Writes append, so if the file cannot shrink, the next archive follows what it has. */
+void download_stage_discard(struct download_stage *stage)
+{
+	(void)!ftruncate(stage->archives_fd, (off_t)stage->index.archives_end);
+	stage->archives_size = (uint64_t)lseek(stage->archives_fd, 0, SEEK_END);
+}
+
+/* A second sync could succeed although the first has lost data, so the records get one try. */
+bool download_stage_sync(struct download_stage *stage)
+{
+	if (stage->unsynced_records.len == 0)
+		return true;
+	const bool is_synced =
+		fdatasync(stage->archives_fd) == 0 &&
+		fd_write_all(stage->index_fd, buffer_bytes(&stage->unsynced_records)) &&
+		fdatasync(stage->index_fd) == 0;
+
+	buffer_clear(&stage->unsynced_records);
+	return is_synced;
+}
+
+/* --- Reading --- */
+
+int download_stage_open(struct download_stage *stage, const char *directory)
+{
+	size_t index_size;
+
+	set_path(stage, directory);
+	if (access(stage->path, F_OK) != 0)
+		set_path(stage, ".");
+	if (access(stage->path, F_OK) != 0)
+		return EXIT_OK;
+	if (open_directory(stage) && open_files(stage, O_RDONLY, &index_size))
+		return EXIT_OK;
+	if (errno == ENOENT && stage->index.count == 0) /* its command was ended at once */
+		return EXIT_OK;
+	return fail(EXIT_ERROR, "cannot read the files that were fetched earlier, in %s: %s",
+		    stage->path, strerror(errno));
+}
+
+struct result_source download_stage_source(const struct download_stage *stage,
+					   const struct staged_archive *archive)
+{
+	return (struct result_source){
+		.attempt = {.job = job_array_element_id(stage->array, archive->index),
+			    .step = archive->step,
+			    .number = archive->attempt_number},
+		.index = archive->index,
+		.succeeded = archive->succeeded,
+		.job_has_failed = archive->job_has_failed,
+		.job_end_reason = archive->job_end_reason};
+}
+
+bool download_stage_read(const struct download_stage *stage, const struct staged_archive *archive,
+			 struct results_reader *reader, struct archive_sink sink)
+{
+	const uint64_t size = reader->changed_only ? archive->changed_size : archive->size;
+	AUTO_BUFFER block = BUFFER_INIT(RESULTS_BLOCK_SIZE);
+	uint8_t *data = buffer_reserve(&block, RESULTS_BLOCK_SIZE);
+	uint64_t done = 0;
+
+	must(data != NULL);
+	reader->changed_size = archive->changed_size;
+	reader->end = RESULTS_HEADER_SIZE + size;
+	do {
+		const size_t len = (size_t)min_u64(size - done, RESULTS_BLOCK_SIZE);
+		const ssize_t n =
+			pread(stage->archives_fd, data, len, (off_t)(archive->offset + done));
+
+		if (n != (ssize_t)len) {
+			fail(EXIT_ERROR, "cannot read %s/" ARCHIVES_FILE ": %s", stage->path,
+			     n < 0 ? strerror(errno) : "it has been cut short");
+			return false;
+		}
+		done += len;
+		reader->offset = RESULTS_HEADER_SIZE + done;
+		if (!sink.deliver(sink.context, reader, bytes_of(data, len)))
+			return false;
+	} while (done < size);
+	return true;
+}
+
+/* The index goes first, so that it never lists what is gone. */
+void download_stage_remove(struct download_stage *stage)
+{
+	if (stage->directory_fd < 0)
+		return;
+	(void)unlinkat(stage->directory_fd, INDEX_FILE, 0);
+	(void)unlinkat(stage->directory_fd, ARCHIVES_FILE, 0);
+	for (size_t i = 0; i < IGNORE_FILE_COUNT; i++)
+		(void)unlinkat(stage->directory_fd, ignore_files[i], 0);
+	char path[PATH_MAX];
+
+	memcpy(path, stage->path, sizeof(path));
+	download_stage_close(stage); /* NFS keeps the names of open files */
+	(void)rmdir(path);
+}
+
+void download_stage_mention(struct id array)
+{
+	struct download_stage stage = {.array = array};
+
+	set_path(&stage, ".");
+	if (access(stage.path, F_OK) == 0)
+		fail(EXIT_OK,
+		     "%s keeps the files that have arrived so far, which the cluster may no longer "
+		     "have; `witan job fetch %.8s` in this directory delivers them with the rest",
+		     stage.path, id_text(array).s);
+}

@@ -1,0 +1,37 @@
+/* Reads the output of an array's elements, in batches that share their round trips. Functions return
+ * what follow_job() does. */
+#pragma once
+
+#include "cli/job/follow/element_rounds.h"
+#include "cli/job/follow/follow.h"
+#include "cli/job/follow/ordered_output.h"
+
+#define NO_POSITION UINT32_MAX
+
+struct array_output {
+	struct element_rounds *rounds;
+	const struct follow_options *options; /* for the array */
+	/* If it is NULL, the output is printed at once, and each line starts with its element's index. */
+	struct ordered_output *ordered;
+	uint32_t followed_position; /* batches leave this element to array_output_follow() */
+
+	uint32_t incomplete_count; /* of elements */
+	bool is_lost, is_cut;      /* as in struct follow_result */
+	bool is_closed;
+};
+
+struct array_output array_output_of(struct element_rounds *rounds,
+				    const struct follow_options *options,
+				    struct ordered_output *ordered);
+
+/* Finds which of these elements have ended or left the history, and marks them in the rounds. With
+ * `ordered`, it also takes their output, if there is room. */
+MUST_USE int array_output_take_ended(struct array_output *a, const uint32_t *positions,
+				     uint32_t count);
+/* Follows one element with this client. Returns EXIT_ERROR if the director does not show it. */
+MUST_USE int array_output_follow(struct array_output *a, struct client *c,
+				 struct follow_options *options, uint32_t position);
+/* Takes, in index order, the `selected` elements that have not been taken. If the options follow, it
+ * waits for each. It stops after `count_max` indexes, and then sets `next_index`. */
+MUST_USE int array_output_take_in_order(struct array_output *a, const struct job_array *selected,
+					uint32_t count_max, uint32_t *next_index);

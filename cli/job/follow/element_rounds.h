@@ -1,0 +1,77 @@
+/* Finds the elements of an array as they end, for every command that takes their output or files.
+ *
+ * A round reads the array's counts, and then offers the elements that have started, in batches, until
+ * the caller has found as many ended ones:
+ *
+ *     while (element_rounds_begin(r) == EXIT_OK && !r->counts.has_ended) {
+ *             while ((count = element_rounds_next_batch(r, positions)) > 0)
+ *                     ... element_rounds_mark_ended(r, position) ...
+ *             element_rounds_wait(r, element_rounds_next_pause_ms(r));
+ *     }
+ *
+ * Once the array has ended, the caller takes the rest itself. Functions return the exit code, and
+ * leave the message in the client's `error`. */
+#pragma once
+
+#include "cli/client/pipeline.h"
+#include "cli/client/prefetch.h"
+#include "cli/job/job_detail.h"
+
+struct element_counts {
+	bool has_ended;   /* the whole job */
+	uint32_t started; /* the first so many elements have started, or never will */
+	uint32_t ended;
+};
+
+struct element_rounds {
+	struct client *c;
+	int64_t outage_ms; /* as in struct pipeline; the caller may set it */
+	struct job_elements job;
+	struct job_detail detail; /* of the job, from the start of the round, like `counts` */
+	struct element_counts counts;
+
+	uint8_t *ended_bits; /* by position */
+	uint32_t ended_bits_size;
+	uint32_t ended_count, ended_before_round;
+	uint32_t first_open;    /* all before it have ended */
+	uint32_t next_position; /* in this round */
+	uint32_t pause_ms;
+	bool confirms;
+	uint32_t handled_count; /* so many ended elements have been confirmed, or cannot be */
+};
+
+struct element_receipt {
+	uint32_t index;
+	uint64_t receipt;
+};
+
+void element_rounds_init(struct element_rounds *r, struct client *c, struct id job);
+void element_rounds_fini(struct element_rounds *r);
+
+/* The first call also fills in `job`. After a retry, it forgets which elements have ended. */
+MUST_USE int element_rounds_begin(struct element_rounds *r);
+/* Returns the number of positions, which ascend. It is 0 at the end of the round. */
+uint32_t element_rounds_next_batch(struct element_rounds *r,
+				   uint32_t positions[PREFETCH_BATCH_MAX]);
+void element_rounds_mark_ended(struct element_rounds *r, uint32_t position);
+bool element_rounds_has_ended(const struct element_rounds *r, uint32_t position);
+/* After a round. The pause doubles while no element ends. */
+uint32_t element_rounds_next_pause_ms(struct element_rounds *r);
+/* Returns early if the job ends. */
+void element_rounds_wait(const struct element_rounds *r, uint32_t pause_ms);
+/* Waits for a director as the rounds do. */
+MUST_USE int element_rounds_run_pipeline(const struct element_rounds *r, struct pipeline pipeline);
+
+/* --- Confirming results while the array runs --- */
+
+/* From now on the director knows how far the caller has come. If the array's results fill the quota,
+ * it then waits for the caller instead of failing. */
+void element_rounds_start_confirming(struct element_rounds *r);
+/* Only for files that are synced to disk. */
+MUST_USE int element_rounds_confirm(const struct element_rounds *r,
+				    const struct element_receipt *receipts, uint32_t count);
+/* After a round: every element that it has counted is confirmed, or cannot be. */
+void element_rounds_mark_handled(struct element_rounds *r);
+/* Without this call, the array waits for an hour for a command that continues. Keeps the client's
+ * error. */
+void element_rounds_stop_confirming(struct element_rounds *r);

@@ -1,0 +1,331 @@
+/* Keeps a list of the segments in the file. Stdout may be shared with other processes, so it stays in
+ * blocking mode, and gets only as much as poll() says that it takes. */
+#include "cli/job/follow/ordered_output.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <poll.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "cli/base/clock.h"
+#include "cli/base/fail.h"
+#include "cli/job/files/spare_room.h"
+#include "core/base/grow.h"
+#include "core/base/minmax.h"
+#include "core/base/must.h"
+#include "core/os/fd.h"
+
+#define SEGMENTS_MAX 8000000u
+#define READ_SIZE    65536u
+/* A reader that takes a write within this time gets it without a detour through the file. */
+#define DIRECT_WAIT_MS 5
+#define DRAIN_STEP_MS  1000
+
+struct output_segment {
+	uint32_t position;
+	uint32_t stream;
+	uint64_t offset;
+	uint64_t size; /* 0 marks the end of an element behind the head */
+};
+
+static int fd_of(uint32_t stream)
+{
+	return stream == STREAM_OUT ? STDOUT_FILENO : STDERR_FILENO;
+}
+
+static bool may_block(int fd)
+{
+	struct stat st;
+
+	return fstat(fd, &st) == 0 && (S_ISFIFO(st.st_mode) || S_ISSOCK(st.st_mode) || isatty(fd));
+}
+
+void ordered_output_init(struct ordered_output *o, const volatile sig_atomic_t *interrupted)
+{
+	*o = (struct ordered_output){.interrupted = interrupted, .fd = -1};
+	printer_init(&o->printer, false, false);
+	for (uint32_t i = 0; i < STREAM_COUNT; i++)
+		o->may_block[i] = may_block(fd_of(i));
+}
+
+void ordered_output_fini(struct ordered_output *o)
+{
+	printer_fini(&o->printer);
+	fd_close(o->fd);
+	free(o->segments);
+}
+
+static bool has_stopped(const struct ordered_output *o)
+{
+	return o->printer.closed || *o->interrupted;
+}
+
+/* --- The segments --- */
+
+/* The place after the segments of this position and all lower ones. */
+static uint32_t find_end(const struct ordered_output *o, uint32_t position)
+{
+	uint32_t i;
+
+	LOWER_BOUND(i, o->first, o->count, o->segments[i].position <= position);
+	return i;
+}
+
+static struct output_segment *find_last(const struct ordered_output *o, uint32_t position)
+{
+	const uint32_t end = find_end(o, position);
+
+	if (end == o->first || o->segments[end - 1].position != position)
+		return NULL;
+	return &o->segments[end - 1];
+}
+
+static void insert_segment(struct ordered_output *o, struct output_segment segment)
+{
+	if (o->first > o->count / 2) {
+		o->count -= o->first;
+		memmove(o->segments, o->segments + o->first, o->count * sizeof(*o->segments));
+		o->first = 0;
+	}
+	const uint32_t place = find_end(o, segment.position);
+
+	GROW(o->segments, o->capacity, o->count + 1, 64);
+	INSERT_AT(o->segments, o->count, place, segment);
+}
+
+static void free_range(struct ordered_output *o, uint64_t offset, uint64_t size)
+{
+	o->held_size -= size;
+	if (o->held_size == 0 && ftruncate(o->fd, 0) == 0)
+		o->file_size = 0;
+	else if (size >= READ_SIZE)
+		(void)fallocate(o->fd, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, (off_t)offset,
+				(off_t)size);
+}
+
+static void drop_element(struct ordered_output *o, uint32_t position)
+{
+	for (const struct output_segment *last; (last = find_last(o, position));) {
+		const uint32_t place = (uint32_t)(last - o->segments);
+
+		free_range(o, last->offset, last->size);
+		REMOVE_AT(o->segments, o->count, place);
+	}
+}
+
+bool ordered_output_has(const struct ordered_output *o, uint32_t position)
+{
+	const struct output_segment *last = find_last(o, position);
+
+	return position < o->head || (last && last->size == 0);
+}
+
+void ordered_output_skip_to(struct ordered_output *o, uint32_t position)
+{
+	o->head = (uint32_t)max_u64(o->head, position);
+	while (o->head < UINT32_MAX && ordered_output_has(o, o->head))
+		o->head++;
+}
+
+bool ordered_output_has_backlog(const struct ordered_output *o)
+{
+	return o->first < o->count && o->segments[o->first].position <= o->head;
+}
+
+/* --- The file --- */
+
+static int create_in(const char *directory)
+{
+	char path[PATH_MAX];
+
+	if (snprintf(path, sizeof(path), "%s/witan-output-XXXXXX", directory) >= (int)sizeof(path))
+		return -1;
+	const int fd = mkostemp(path, O_CLOEXEC);
+
+	if (fd >= 0)
+		(void)unlink(path);
+	return fd;
+}
+
+/* /tmp is often in memory. */
+static int create_file(void)
+{
+	const char *chosen = getenv("TMPDIR");
+
+	if (chosen && chosen[0])
+		return create_in(chosen);
+	const int fd = create_in("/var/tmp");
+
+	return fd >= 0 ? fd : create_in("/tmp");
+}
+
+/* The file takes at most half of the room that there would be without it. */
+static bool has_room(struct ordered_output *o, size_t len)
+{
+	if (o->fd < 0)
+		o->fd = create_file();
+	return o->fd >= 0 && o->count - o->first < SEGMENTS_MAX &&
+	       spare_room_exists(o->fd, o->file_size + len, o->held_size + 2 * len);
+}
+
+static bool keep(struct ordered_output *o, uint32_t position, uint32_t stream, struct bytes data)
+{
+	struct output_segment *last = find_last(o, position);
+
+	if (!has_room(o, data.len) ||
+	    pwrite(o->fd, data.data, data.len, (off_t)o->file_size) != (ssize_t)data.len)
+		return false;
+	if (last && last->stream == stream && last->offset + last->size == o->file_size)
+		last->size += data.len;
+	else
+		insert_segment(o,
+			       (struct output_segment){position, stream, o->file_size, data.len});
+	o->file_size += data.len;
+	o->held_size += data.len;
+	if (position == o->head)
+		o->head_backlog += data.len;
+	return true;
+}
+
+/* --- Printing --- */
+
+/* An error counts as ready, and shows in the write. */
+static bool await_reader(uint32_t stream, int64_t deadline_ms, int wake_fd)
+{
+	struct pollfd fds[] = {{.fd = fd_of(stream), .events = POLLOUT},
+			       {.fd = wake_fd, .events = POLLIN}};
+
+	return poll(fds, 2, timeout_until(deadline_ms)) > 0 && fds[0].revents != 0;
+}
+
+/* Returns how much it has printed. */
+static size_t print_some(struct ordered_output *o, uint32_t stream, struct bytes data,
+			 int64_t deadline_ms, int wake_fd)
+{
+	size_t done = 0;
+
+	while (done < data.len && !has_stopped(o)) {
+		size_t len = data.len - done;
+
+		if (o->may_block[stream] && !await_reader(stream, deadline_ms, wake_fd))
+			break;
+		if (o->may_block[stream])
+			len = (size_t)min_u64(len, PIPE_BUF);
+		printer_write(&o->printer, stream, 0, bytes_of(data.data + done, len));
+		done += len;
+	}
+	return done;
+}
+
+/* Returns false if the reader has not taken all that was read from the file. */
+static bool print_from_segment(struct ordered_output *o, struct output_segment *segment,
+			       int64_t deadline_ms, int wake_fd)
+{
+	const size_t len = (size_t)min_u64(segment->size, READ_SIZE);
+	uint8_t data[READ_SIZE];
+
+	if (pread(o->fd, data, len, (off_t)segment->offset) != (ssize_t)len) {
+		fail(EXIT_ERROR, "cannot read the elements' output from its temporary file: %s",
+		     strerror(errno));
+		o->printer.closed = true;
+		return false;
+	}
+	const size_t done =
+		print_some(o, segment->stream, bytes_of(data, len), deadline_ms, wake_fd);
+
+	if (done > 0)
+		free_range(o, segment->offset, done);
+	segment->offset += done;
+	segment->size -= done;
+	return done == len;
+}
+
+void ordered_output_print(struct ordered_output *o, int64_t deadline_ms, int wake_fd)
+{
+	while (ordered_output_has_backlog(o) && !has_stopped(o)) {
+		struct output_segment *segment = &o->segments[o->first];
+
+		if (segment->size > 0 && !print_from_segment(o, segment, deadline_ms, wake_fd))
+			return;
+		if (segment->size == 0)
+			o->first++;
+		if (monotonic_ms() > deadline_ms)
+			break;
+	}
+	if (!ordered_output_has_backlog(o))
+		o->head_backlog = 0;
+}
+
+void ordered_output_drain(struct ordered_output *o)
+{
+	while (ordered_output_has_backlog(o) && !has_stopped(o))
+		ordered_output_print(o, monotonic_ms() + DRAIN_STEP_MS, -1);
+}
+
+/* --- Writers --- */
+
+static void write_head(struct ordered_output *o, uint32_t stream, struct bytes data)
+{
+	size_t done = 0;
+
+	if (ordered_output_has_backlog(o))
+		ordered_output_print(o, monotonic_ms(), -1);
+	if (!ordered_output_has_backlog(o))
+		done = print_some(o, stream, data, monotonic_ms() + DIRECT_WAIT_MS, -1);
+	data = bytes_of(data.data + done, data.len - done);
+	if (data.len == 0 || has_stopped(o) || keep(o, o->head, stream, data))
+		return;
+	ordered_output_drain(o);
+	if (!has_stopped(o))
+		printer_write(&o->printer, stream, 0, data);
+}
+
+/* It fails like a closed pipe, which ends follow_job() without a message. */
+static ssize_t write_stream(void *cookie, const char *text, size_t len)
+{
+	const struct element_stream *stream = cookie;
+	struct element_writer *w = stream->writer;
+	struct ordered_output *o = w->out;
+	const struct bytes data = bytes_of(text, len);
+
+	if (!w->has_failed && w->position == o->head)
+		write_head(o, stream->stream, data);
+	else if (!w->has_failed && len > 0)
+		w->has_failed = !keep(o, w->position, stream->stream, data);
+	w->has_failed = w->has_failed || o->printer.closed;
+	errno = EPIPE;
+	return w->has_failed ? 0 : (ssize_t)len;
+}
+
+void element_writer_open(struct element_writer *w, struct ordered_output *o, uint32_t position)
+{
+	must(!ordered_output_has(o, position));
+	*w = (struct element_writer){.out = o, .position = position};
+	for (uint32_t i = 0; i < STREAM_COUNT; i++) {
+		w->streams[i] = (struct element_stream){w, i};
+		w->files[i] = fopencookie(&w->streams[i], "w",
+					  (cookie_io_functions_t){.write = write_stream});
+		must(w->files[i] != NULL);
+	}
+}
+
+void element_writer_close(struct element_writer *w, bool is_complete)
+{
+	struct ordered_output *o = w->out;
+
+	for (uint32_t i = 0; i < STREAM_COUNT; i++)
+		(void)fclose(w->files[i]);
+	if (w->position == o->head) {
+		if (is_complete)
+			ordered_output_skip_to(o, o->head + 1);
+		return;
+	}
+	w->has_failed = w->has_failed || o->count - o->first >= SEGMENTS_MAX;
+	if (is_complete && !w->has_failed)
+		insert_segment(o, (struct output_segment){.position = w->position});
+	else
+		drop_element(o, w->position);
+}

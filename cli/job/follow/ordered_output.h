@@ -1,0 +1,62 @@
+/* Prints the output of an array's elements in the order of their positions, although it arrives in any
+ * order, and faster than it is read. What cannot be printed at once waits in a temporary file.
+ *
+ * The head is the first element whose output has not arrived in full. If the file has no room, the
+ * head's writes wait for the reader, and another element's fail. */
+#pragma once
+
+#include <signal.h>
+
+#include "cli/job/follow/printer.h"
+
+struct output_segment;
+
+struct ordered_output {
+	const volatile sig_atomic_t *interrupted;
+	struct printer printer; /* once that is closed, nothing more is accepted */
+	bool may_block[STREAM_COUNT];
+	uint32_t head;
+	uint64_t head_backlog; /* bytes that have been kept for a head since all were printed */
+
+	int fd; /* -1 until it is needed */
+	uint64_t file_size, held_size;
+	struct output_segment *segments; /* by position, from `first` to `count` */
+	uint32_t first, count, capacity;
+};
+
+struct element_writer;
+
+struct element_stream {
+	struct element_writer *writer;
+	uint32_t stream;
+};
+
+/* Takes one element's output. It must not move while it is open. */
+struct element_writer {
+	FILE *files[STREAM_COUNT];
+	bool has_failed;
+
+	struct ordered_output *out;
+	uint32_t position;
+	struct element_stream streams[STREAM_COUNT];
+};
+
+void ordered_output_init(struct ordered_output *o, const volatile sig_atomic_t *interrupted);
+void ordered_output_fini(struct ordered_output *o);
+
+/* Whether all of that element's output has arrived. */
+bool ordered_output_has(const struct ordered_output *o, uint32_t position);
+/* No more will arrive for the elements before this one. */
+void ordered_output_skip_to(struct ordered_output *o, uint32_t position);
+
+/* The element must not have arrived, and have no other writer. */
+void element_writer_open(struct element_writer *w, struct ordered_output *o, uint32_t position);
+/* Unless it is complete and has not failed, what an element behind the head has written is dropped. */
+void element_writer_close(struct element_writer *w, bool is_complete);
+
+/* Whether some output waits only for the reader. */
+bool ordered_output_has_backlog(const struct ordered_output *o);
+/* Prints the backlog until the monotonic deadline, or until `wake_fd` is readable, which may be -1. */
+void ordered_output_print(struct ordered_output *o, int64_t deadline_ms, int wake_fd);
+/* Prints all of the backlog, unless the user interrupts. */
+void ordered_output_drain(struct ordered_output *o);
