@@ -506,7 +506,7 @@ static struct pending_batch *trim_array(struct director *d, struct array_state *
 	return prune_elements(d, elements, kind, (uint32_t)MIN(count, PRUNE_BATCH_MAX), false);
 }
 
-static struct pending_batch *prune_by_age(struct director *d, const struct array_history *history,
+static struct pending_batch *prune_by_age(struct director *d, struct array_history *history,
 					  enum element_outcome kind, uint64_t keep_us)
 {
 	const uint64_t now_us = wall_clock_expiry_us(d);
@@ -517,6 +517,13 @@ static struct pending_batch *prune_by_age(struct director *d, const struct array
 		if (job_list_first(&elements->ended[kind])->ended_us + keep_us < now_us)
 			batch = trim_array(d, elements, kind, PRUNE_BATCH_MAX);
 		elements = array_history_next(elements, kind);
+	}
+	if (elements && !batch) {
+		/* Needed results may keep these arrays for good, so the next sweep begins later. */
+		struct array_state *first = array_history_first(history);
+
+		TAILQ_REMOVE(&history->arrays, first, history_link[kind]);
+		TAILQ_INSERT_TAIL(&history->arrays, first, history_link[kind]);
 	}
 	return batch;
 }
@@ -577,7 +584,7 @@ static struct pending_batch *prune_by_size(struct director *d, const struct arra
 }
 
 /* Size comes before number, because a steady excess in number would otherwise let it grow. */
-static struct pending_batch *sweep_elements(struct director *d, const struct array_history *history,
+static struct pending_batch *sweep_elements(struct director *d, struct array_history *history,
 					    enum element_outcome kind, struct retention_rule rule)
 {
 	struct pending_batch *batch = prune_by_age(d, history, kind, rule.keep_us);

@@ -244,6 +244,31 @@ static void an_array_without_files_does_not_stay_for_ever(void **state)
 	assert_true(is_needed(w, mixed));
 }
 
+static struct id run_array_of_one(struct world *w)
+{
+	const struct id array = submit_spec(w, (struct job_spec){.array = {1, 1, 1, 1, {0}}});
+
+	end_with_results(w, job_array_element_id(array, 1), (struct outcome){0});
+	return array;
+}
+
+static void needed_arrays_do_not_keep_later_ones_in_the_history(void **state)
+{
+	struct world *w = world_at_level(state, SCHEMA_TERMS);
+	struct director *d = w->director[w->leader];
+
+	d->config.history_keep_s = 60;
+	d->config.jobs_max = 10 * SWEEP_PER_TURN;
+	for (uint32_t i = 0; i < SWEEP_PER_TURN; i++)
+		(void)run_array_of_one(w);
+	const struct id fetched = run_array_of_one(w);
+
+	report_read(w, job_array_element_id(fetched, 1), RESULTS_STORED);
+	run_for(w, HOUR);
+	assert_null(job_index_find(&d->jobs, fetched));
+	assert_int_equal(d->jobs.count, 2 * SWEEP_PER_TURN);
+}
+
 static void results_from_before_the_upgrade_keep_their_expiry_in_running_time(void **state)
 {
 	struct world *w = world_at_level(state, SCHEMA_OLDEST);
@@ -270,6 +295,7 @@ int main(void)
 		TEST(a_read_does_not_shorten_output_keep_s),
 		TEST(a_term_does_not_cover_the_results_of_a_retry),
 		TEST(an_array_without_files_does_not_stay_for_ever),
+		TEST(needed_arrays_do_not_keep_later_ones_in_the_history),
 		TEST(results_from_before_the_upgrade_keep_their_expiry_in_running_time)};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
