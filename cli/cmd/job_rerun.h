@@ -8,7 +8,7 @@
 #define DISCARD_CHECKPOINT_OPTION                                                                  \
 	{                                                                                          \
 		.name = DISCARD_CHECKPOINT,                                                        \
-		.help = "Go on even if the latest checkpoint cannot be stored"                     \
+		.help = "Go on even if the latest checkpoint cannot be read"                       \
 	}
 
 extern const struct command_option job_rerun_options[];

@@ -277,8 +277,6 @@ static bool is_included(const struct backup_files *files, const struct blob_id *
 	struct blob_parts parts = {0};
 	struct bytes root, unused;
 
-	if (id->size == 0)
-		return true;
 	if (!find_blob(files, id, &root))
 		return false;
 	if (id->parts_size > 0 && blob_parts_decode(root, &parts) != OK)
@@ -295,13 +293,16 @@ static bool is_included(const struct backup_files *files, const struct blob_id *
 void backup_files_print_missing(const struct backup_files *files, const struct kv *map)
 {
 	struct bytes key = {0}, record;
-	struct job_files needed;
 
 	while (kv_next(map, key, &key, &record) == OK) {
-		if (references_to_restore(key, record, &needed) != NEED_ACTIVE)
-			continue;
-		if (!is_included(files, &needed.upload) || !is_included(files, &needed.input) ||
-		    !is_included(files, &needed.checkpoint.blob))
+		const struct record_references references = references_to_restore(key, record);
+		bool is_complete = true;
+
+		for (uint32_t i = 0; i < REFERENCE_COUNT; i++)
+			if (reference_is_pinned(&references.items[i]) &&
+			    !is_included(files, &references.items[i].id))
+				is_complete = false;
+		if (!is_complete)
 			printf("it lacks files that are needed for %s\n",
 			       references_holder_text(key).s);
 	}

@@ -19,8 +19,27 @@ static enum blob_need need_of(enum job_state state)
 	return state == JOB_FAILED || state == JOB_ABORTED ? NEED_RETRY : NEED_NONE;
 }
 
-enum blob_need references_in_record(struct bytes key, struct bytes record, struct job_files *out)
+static struct record_references references_of_job(const struct job *job)
 {
+	const struct job_checkpoint *checkpoint = &job->checkpoint;
+	const enum blob_need need = need_of(job->state);
+	const bool stays_pinned = need == NEED_RETRY && checkpoint->copy != CHECKPOINT_COPY_OLD;
+	struct record_references found = {
+		.items = {[REFERENCE_UPLOAD] = {row_files_stored_upload(&job->spec), need},
+			  [REFERENCE_INPUT] = {job->spec.exec_options.files.input, need},
+			  [REFERENCE_CHECKPOINT] = {checkpoint_pinned_blob(checkpoint),
+						    stays_pinned ? NEED_ACTIVE : need}}};
+
+	if (need != NEED_NONE && checkpoint_is_relayed(checkpoint))
+		found.items[REFERENCE_SPARE_CHECKPOINT] =
+			(struct file_reference){checkpoint->blob, NEED_RETRY};
+	return found;
+}
+
+struct record_references references_in_record(struct bytes key, struct bytes record)
+{
+	struct record_references found = {0};
+	struct file_reference *upload = &found.items[REFERENCE_UPLOAD];
 	struct service_record service;
 	struct calendar_record entry;
 	struct result_copy copy;
@@ -28,41 +47,27 @@ enum blob_need references_in_record(struct bytes key, struct bytes record, struc
 	struct job job;
 	const enum state_kind kind = state_key_kind(key, &name);
 
-	*out = (struct job_files){0};
-	if (kind == STATE_JOB && job_decode(record, &job) == OK) {
-		*out = job.spec.exec_options.files;
-		out->upload = row_files_stored_upload(&job.spec);
-		out->checkpoint.blob = job.checkpoint.blob;
-		return need_of(job.state);
-	}
-	if (kind == STATE_RESULT_COPY && result_copy_decode(record, &copy) == OK) {
-		out->input = copy.blob;
-		return result_copy_is_pinned(&copy) ? NEED_ACTIVE : NEED_NONE;
-	}
+	if (kind == STATE_JOB && job_decode(record, &job) == OK)
+		return references_of_job(&job);
+	if (kind == STATE_RESULT_COPY && result_copy_decode(record, &copy) == OK)
+		found.items[REFERENCE_INPUT] = (struct file_reference){
+			copy.blob, result_copy_is_pinned(&copy) ? NEED_ACTIVE : NEED_NONE};
 	if (kind == STATE_SERVICE && service_record_decode(record, &service) == OK)
-		out->upload = stored_upload_find(service.text);
+		*upload = (struct file_reference){stored_upload_find(service.text), NEED_ACTIVE};
 	if (kind == STATE_CALENDAR && calendar_record_decode(record, &entry) == OK)
-		out->upload = stored_upload_find(entry.text);
-	return NEED_ACTIVE;
+		*upload = (struct file_reference){stored_upload_find(entry.text), NEED_ACTIVE};
+	return found;
 }
 
-enum blob_need references_to_restore(struct bytes key, struct bytes record, struct job_files *out)
+struct record_references references_to_restore(struct bytes key, struct bytes record)
 {
-	const enum blob_need need = references_in_record(key, record, out);
 	struct result_copy copy;
 	struct bytes name;
 
-	if (state_key_kind(key, &name) != STATE_RESULT_COPY)
-		return need;
-	const bool is_stored =
-		result_copy_decode(record, &copy) == OK && copy_state_is_stored(copy.state);
-
-	return is_stored ? need : NEED_NONE;
-}
-
-bool references_any(const struct job_files *files)
-{
-	return files->upload.size > 0 || files->input.size > 0 || files->checkpoint.blob.size > 0;
+	if (state_key_kind(key, &name) == STATE_RESULT_COPY &&
+	    (result_copy_decode(record, &copy) != OK || !copy_state_is_stored(copy.state)))
+		return (struct record_references){0};
+	return references_in_record(key, record);
 }
 
 struct holder_text references_holder_text(struct bytes key)

@@ -8,14 +8,33 @@
 enum blob_need {
 	NEED_NONE,
 	NEED_RETRY,  /* a job that has failed */
-	NEED_ACTIVE, /* an unfinished job, a service or a calendar entry: never evicted */
+	NEED_ACTIVE, /* such as an unfinished job, a service or a calendar entry: never evicted */
 };
 
-/* Sets the blob ids in `out`. A result copy is its `input`. */
-enum blob_need references_in_record(struct bytes key, struct bytes record, struct job_files *out);
+struct file_reference {
+	struct blob_id id; /* its size is 0 if there is none */
+	enum blob_need need;
+};
+
+enum reference_role {
+	REFERENCE_UPLOAD,
+	REFERENCE_INPUT, /* standard input, or the copy of a result */
+	REFERENCE_CHECKPOINT,
+	REFERENCE_SPARE_CHECKPOINT, /* one that a worker holds */
+	REFERENCE_COUNT,
+};
+
+struct record_references {
+	struct file_reference items[REFERENCE_COUNT];
+};
+
+struct record_references references_in_record(struct bytes key, struct bytes record);
 /* The same, without a result copy that no scheduler is known to have. */
-enum blob_need references_to_restore(struct bytes key, struct bytes record, struct job_files *out);
-bool references_any(const struct job_files *files);
+struct record_references references_to_restore(struct bytes key, struct bytes record);
+static inline bool reference_is_pinned(const struct file_reference *reference)
+{
+	return reference->id.size > 0 && reference->need == NEED_ACTIVE;
+}
 
 struct holder_text {
 	char s[NAME_MAX_LEN + 32];

@@ -84,8 +84,9 @@
 	  "its replica stops once the reserved log space is used up", \
 	  "free some space on the disk of its data directory now") \
 	X(PROBLEM_FILES_FULL, "files-full", NODE, WARNING, \
-	  "it is near its limit of stored files, where it refuses uploads and checkpoints", \
-	  "raise files_max there, let jobs with uploads end, or fetch replicated results") \
+	  "it is near its limit of stored files, where it refuses uploads", \
+	  "raise files_max there, let jobs with uploads end, fetch replicated results, or archive " \
+	  "failed jobs with checkpoints") \
 	X(PROBLEM_DATA_DIR_FAILED, "data-dir-failed", NODE, ERROR, \
 	  "its data directory is read-only, hangs or has failed", \
 	  "see `dmesg` there, and repair or remount the file system") \
@@ -187,9 +188,6 @@
 	X(PROBLEM_RESULTS_FULL, "results-full", DIRECTOR, WARNING, \
 	  "jobs that save results wait for room", \
 	  "fetch or delete results: see `witan node results NODE`") \
-	X(PROBLEM_CHECKPOINT_UNSTORED, "checkpoint-unstored", DIRECTOR, WARNING, \
-	  "jobs wait for their owner, because their only checkpoint could not be stored", \
-	  "fix the cause, then resume or retry them; they start over") \
 	X(PROBLEM_FILES_SINGLE, "files-single", DIRECTOR, WARNING, \
 	  "needed files are on only one scheduler", \
 	  "wait for the copies, or make room on the other schedulers: see files_max", \

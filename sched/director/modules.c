@@ -34,7 +34,6 @@
 #include "sched/director/control/queue/retry_waits.h"
 #include "sched/director/control/queue/shortage_waits.h"
 #include "sched/director/control/queue/wait_reason.h"
-#include "sched/director/control/results/checkpoints.h"
 #include "sched/director/control/results/inputs.h"
 #include "sched/director/control/results/result_copies.h"
 #include "sched/director/control/results/result_quota.h"
@@ -160,7 +159,7 @@ static const struct row {
 	{&slot_limits_module, TURN_SERVING, 255},
 	{&retry_waits_module, TURN_SERVING, NO_RANK},
 	{&confirmed_timeouts_module, TURN_SERVING, NO_RANK},
-	{&deferred_actions_module, TURN_SERVING, 140},
+	{&deferred_actions_module, TURN_NEVER, 140},
 	{&announce_module, TURN_SERVING, 290},
 	{&key_rotation_module, TURN_SERVING, NO_RANK},
 	{&failover_module, TURN_ALWAYS, 260},
@@ -211,7 +210,6 @@ static const struct row {
 	{&line_records_module, TURN_NEVER, NO_RANK},
 	{&job_events_module, TURN_NEVER, NO_RANK},
 	{&reservations_module, TURN_NEVER, NO_RANK},
-	{&checkpoints_module, TURN_NEVER, NO_RANK},
 	{&result_quota_module, TURN_NEVER, NO_RANK},
 	{&result_retention_module, TURN_NEVER, NO_RANK},
 	{&stamps_module, TURN_NEVER, NO_RANK},

@@ -78,6 +78,7 @@ void job_transition(struct job *job, enum job_state to)
 		job->results.confirmed_us = job->results.deleted_us = 0;
 	if (to == JOB_QUEUED || to == JOB_SCHEDULED)
 		forget_unpacked_files(job);
+	checkpoint_follow_transition(job, to);
 	job->state = to;
 }
 

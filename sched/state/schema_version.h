@@ -28,12 +28,13 @@
 #define SCHEMA_OLDEST  9u  /* the version that the previous release writes */
 #define SCHEMA_LATEST  10u /* the highest that this build supports */
 /* The first release that supports each version from SCHEMA_OLDEST on. */
-#define SCHEMA_RELEASES       [SCHEMA_OLDEST] = RELEASE_OLDEST_PEER, [10] = "0.7.0"
+#define SCHEMA_RELEASES         [SCHEMA_OLDEST] = RELEASE_OLDEST_PEER, [10] = "0.7.0"
 
-#define SCHEMA_SHORTAGES      10u /* a job that is stopped for a shortage is queued again */
-#define SCHEMA_OUTPUT_VERDICT 10u /* a job fails without its declared outputs; optional outputs */
-#define SCHEMA_TERMS          10u /* results stay until they are fetched; terms in running time */
-#define SCHEMA_STANDARD_INPUT 10u /* a job's standard input is streamed to it, or withheld */
+#define SCHEMA_SHORTAGES        10u /* a job that is stopped for a shortage is queued again */
+#define SCHEMA_OUTPUT_VERDICT   10u /* a job fails without its declared outputs; optional outputs */
+#define SCHEMA_TERMS            10u /* results stay until they are fetched; terms in running time */
+#define SCHEMA_HELD_CHECKPOINTS 10u /* a job continues from a checkpoint that only a worker has */
+#define SCHEMA_STANDARD_INPUT   10u /* a job's standard input is streamed to it, or withheld */
 
 /* The first release that supports `version`, which is at least SCHEMA_OLDEST. */
 const char *schema_version_release(uint32_t version);

@@ -62,6 +62,11 @@ static void charge(struct blob_table *table, uint32_t uid, uint64_t bytes)
 	owner_shares_add(&table->owner_bytes, uid, (int64_t)bytes);
 }
 
+void blob_table_exceed(struct blob_table *table, uint32_t uid, uint64_t bytes)
+{
+	charge(table, uid, bytes);
+}
+
 void blob_table_release(struct blob_table *table, uint32_t uid, uint64_t bytes)
 {
 	table->bytes -= bytes;

@@ -69,6 +69,8 @@ void blob_table_note_owner(struct blob_table *table, uint32_t uid);
 /* Count `bytes` against the quota, evicting if necessary. The caller releases them again. */
 bool blob_table_reserve(struct blob_table *table, uint32_t uid, uint64_t bytes,
 			struct outbox *outbox);
+/* Count `bytes` although they do not fit. */
+void blob_table_exceed(struct blob_table *table, uint32_t uid, uint64_t bytes);
 void blob_table_release(struct blob_table *table, uint32_t uid, uint64_t bytes);
 /* Whether the owner has at most OWNER_SHARE_PERCENT of the room that the others leave, after
  * evicting if necessary. Always true until a second owner is seen. */

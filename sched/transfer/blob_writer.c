@@ -60,16 +60,24 @@ void blob_writer_close(struct blob_writer *w, struct outbox *outbox)
 	free(w);
 }
 
+static void exceed_quota(struct blob_writer *w, uint64_t size)
+{
+	blob_table_exceed(w->table, w->id.uid, size - w->reserved);
+	w->reserved = size;
+}
+
 void blob_writer_reserve(struct blob_writer *w, uint64_t size, struct outbox *outbox)
 {
 	if (w->state != BLOB_PENDING || size <= w->reserved)
 		return;
-	if (size > w->table->quota)
+	if (size > w->table->quota && !w->ignores_quota)
 		w->state = BLOB_TOO_LARGE;
 	else if (!blob_table_fits_disk(w->table, size - w->reserved))
 		w->state = BLOB_DISK_FAILED;
 	else if (blob_table_reserve(w->table, w->id.uid, size - w->reserved, outbox))
 		w->reserved = size;
+	else if (w->ignores_quota)
+		exceed_quota(w, size);
 	else
 		w->state = BLOB_QUOTA_FULL;
 	if (w->state == BLOB_PENDING && w->keeps_to_share && size > w->replaced_size &&

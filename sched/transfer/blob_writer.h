@@ -16,6 +16,7 @@ struct blob_writer {
 	uint64_t reserved;
 	uint32_t unwritten; /* appends that the disk has not taken yet */
 	bool defers_sync;   /* until blob_writer_sync(); set it before finishing */
+	bool ignores_quota; /* only the disk limits it */
 	/* The owner's share limits it. Further copies of an accepted blob only have to fit. */
 	bool keeps_to_share;
 	uint64_t replaced_size; /* of a blob that it makes obsolete, and that the share omits */

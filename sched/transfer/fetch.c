@@ -1,8 +1,9 @@
 /* Fetches a blob from the schedulers, or first from a worker. If one fails, the next continues at the same
- * offset. */
+ * offset. A scheduler that needs a relayed checkpoint for its own worker asks the holder last. */
 #include <stdlib.h>
 
 #include "core/base/grow.h"
+#include "sched/transfer/checkpoint_relay.h"
 #include "sched/transfer/part_list.h"
 
 struct blob_fetch {
@@ -15,6 +16,8 @@ struct blob_fetch {
 	bool may_exist; /* a scheduler has not said that it lacks the blob */
 	bool is_old;    /* the jobs that waited for the round have seen its failure */
 	uint64_t wanted_us;
+	struct result_copy original; /* of a relayed checkpoint, while it is read from its holder */
+	bool has_tried_original;     /* since the last chunk */
 
 	/* If another worker was named to send it. */
 	struct id worker;
@@ -46,6 +49,11 @@ static void excuse_own_delay(const struct transfer *t, struct blob_fetch *f)
 	f->end_due_us += t->now_us - f->last_chunk_us;
 }
 
+static bool reads_original(const struct blob_fetch *f)
+{
+	return !id_is_none(f->original.worker);
+}
+
 static void send_reads(struct transfer *t, struct blob_fetch *f)
 {
 	while (f->next.offset < f->next.id.size &&
@@ -53,7 +61,12 @@ static void send_reads(struct transfer *t, struct blob_fetch *f)
 	       f->writer->unwritten < FETCH_WINDOW) {
 		excuse_own_delay(t, f);
 		f->request_ids[f->in_flight++] = ++t->last_serial;
-		peer_round_send(&f->round, RPC_BLOB_READ, t->last_serial, &f->next, t->outbox);
+		if (reads_original(f))
+			result_call_worker(&f->round.peer, &f->original, f->next.offset,
+					   t->last_serial, t->outbox);
+		else
+			peer_round_send(&f->round, RPC_BLOB_READ, t->last_serial, &f->next,
+					t->outbox);
 		f->next.offset += chunk_len(&f->next.id, f->next.offset);
 		renew_deadline(t, f);
 	}
@@ -68,6 +81,23 @@ static void give_up_worker(struct transfer *t, struct blob_fetch *f)
 	f->round = peer_round_begin(t, BLOB_MISSING);
 }
 
+/* Call when the round has failed. Returns true if it goes on with the checkpoint's holder. */
+static bool turn_to_original(struct transfer *t, struct blob_fetch *f)
+{
+	struct result_copy original;
+
+	if (f->has_tried_original || f->writer->state != BLOB_PENDING ||
+	    !checkpoint_relay_find(t, f->next.job, &f->next.id, &original))
+		return false;
+	f->has_tried_original = f->may_exist = true;
+	if (!t->config.locate(t->config.context, original.worker, &f->round.peer))
+		return false;
+	f->original = original;
+	f->round.failed = false;
+	renew_deadline(t, f);
+	return true;
+}
+
 static void try_next_peer(struct transfer *t, struct blob_fetch *f)
 {
 	if (f->is_from_worker)
@@ -76,7 +106,8 @@ static void try_next_peer(struct transfer *t, struct blob_fetch *f)
 	f->in_flight = 0;
 	f->accepted = false;
 	f->next.offset = f->writer->id.size;
-	if (peer_round_next(t, &f->round)) {
+	f->original = (struct result_copy){0};
+	if (peer_round_next(t, &f->round) || turn_to_original(t, f)) {
 		send_reads(t, f);
 		return;
 	}
@@ -207,7 +238,8 @@ static bool is_lost(const struct transfer *t, const struct blob_fetch *f)
 	       schedulers_all_live(t);
 }
 
-enum blob_state blob_fetches_want_one(struct transfer *t, const struct blob_id *id, struct id job)
+static enum blob_state want(struct transfer *t, const struct blob_id *id, struct id job,
+			    bool ignores_quota)
 {
 	struct blob *blob = blob_table_find(&t->table, id);
 
@@ -228,7 +260,7 @@ enum blob_state blob_fetches_want_one(struct transfer *t, const struct blob_id *
 		staging_sync(t, id->uid);
 		return staged;
 	}
-	if (id->size > t->table.quota)
+	if (id->size > t->table.quota && !ignores_quota)
 		return BLOB_TOO_LARGE;
 	struct blob_fetch *f = find_or_start(t, id, job);
 
@@ -239,6 +271,8 @@ enum blob_state blob_fetches_want_one(struct transfer *t, const struct blob_id *
 	}
 	if (!f)
 		return BLOB_PENDING;
+	if (f->writer && ignores_quota)
+		f->writer->ignores_quota = true;
 	/* Name the first job of a turn: a standby may not know the latest assignment yet. */
 	if (f->wanted_us != t->now_us)
 		f->next.job = job;
@@ -246,6 +280,20 @@ enum blob_state blob_fetches_want_one(struct transfer *t, const struct blob_id *
 	if (is_lost(t, f))
 		t->lost_blob = *id;
 	return f->round.failed ? f->round.failure : BLOB_PENDING;
+}
+
+enum blob_state blob_fetches_want_one(struct transfer *t, const struct blob_id *id, struct id job)
+{
+	return want(t, id, job, false);
+}
+
+/* A scheduler could not evict a pinned one again. */
+enum blob_state blob_fetches_want_checkpoint(struct transfer *t, const struct blob_id *id,
+					     struct id job)
+{
+	struct result_copy original;
+
+	return want(t, id, job, !t->config.map || checkpoint_relay_find(t, job, id, &original));
 }
 
 void blob_fetches_forget_missing(struct transfer *t, const struct blob_id *id)
@@ -263,6 +311,7 @@ static void take_chunk(struct transfer *t, struct blob_fetch *f, struct bytes da
 {
 	REMOVE_AT(f->request_ids, f->in_flight, 0);
 	f->accepted = true;
+	f->has_tried_original = false;
 	f->last_chunk_us = t->now_us;
 	f->has_worker_bytes = f->has_worker_bytes || f->is_from_worker;
 	f->round.left = t->scheduler_count; /* progress earns every scheduler another try */
@@ -285,9 +334,13 @@ static void handle_response(struct transfer *t, struct blob_fetch *f, const stru
 		renew_deadline(t, f);
 	if (i == f->in_flight || f->writer->state != BLOB_PENDING)
 		return;
-	if (i == 0 && response.code == EXIT_OK &&
-	    response.body.len == chunk_len(&f->next.id, f->writer->id.size)) {
-		take_chunk(t, f, response.body);
+	const uint32_t len = chunk_len(&f->next.id, f->writer->id.size);
+	struct bytes data = response.body;
+
+	if (reads_original(f) && result_call_content(&response, &data) != COPY_PENDING)
+		data = (struct bytes){0};
+	if (i == 0 && response.code == EXIT_OK && data.len == len) {
+		take_chunk(t, f, data);
 		return;
 	}
 	if (response.code == EXIT_NO_DIRECTOR) /* it has the blob, but is busy */
@@ -334,7 +387,7 @@ static void fail_locally(struct transfer *t, struct blob_fetch *f)
 		f->is_from_worker = false;
 		f->worker = id_none;
 	}
-	if (f->writer->state == BLOB_DAMAGED) {
+	if (f->writer->state == BLOB_DAMAGED && !reads_original(f)) {
 		const struct blob_request report = {
 			.id = f->next.id, .job = f->next.job, .was_damaged = true};
 

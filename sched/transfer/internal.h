@@ -226,6 +226,9 @@ void blob_reads_complete(struct transfer *t, const struct event *event);
 /* --- fetch.c: content from schedulers and other workers --- */
 /* blob_fetches_want(), without the parts of a root. */
 enum blob_state blob_fetches_want_one(struct transfer *t, const struct blob_id *id, struct id job);
+/* The same for an attempt's checkpoint, which may exceed files_max until it is evicted. */
+enum blob_state blob_fetches_want_checkpoint(struct transfer *t, const struct blob_id *id,
+					     struct id job);
 enum part_state blob_fetches_part_state(const struct transfer *t, const struct blob_id *id);
 bool blob_fetches_include(const struct transfer *t, const struct blob_id *id);
 bool blob_fetches_have_room(const struct transfer *t);

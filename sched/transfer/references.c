@@ -5,9 +5,10 @@
 #include "sched/job/arrays/row_files.h"
 #include "sched/job/file/stored_upload.h"
 #include "sched/job/parallel_steps.h"
+#include "sched/job/records/attempt_history.h"
 #include "sched/job/records/codec.h"
 #include "sched/job/spec/submit_request.h"
-#include "sched/transfer/internal.h"
+#include "sched/transfer/checkpoint_relay.h"
 
 struct job_files references_in_request(const struct rpc_request *request)
 {
@@ -50,4 +51,28 @@ bool references_of_assignment(const struct kv *map, struct id worker, struct id 
 	*stored_upload = row_files_stored_upload(&decoded.spec);
 	out->checkpoint.blob = decoded.checkpoint.blob;
 	return is_assigned_to(&decoded, worker);
+}
+
+bool checkpoint_relay_find(const struct transfer *t, struct id job, const struct blob_id *id,
+			   struct result_copy *out)
+{
+	struct job decoded;
+
+	if (!t->config.map || id_is_none(job) || !job_record_read(t->config.map, job, &decoded))
+		return false;
+	const struct job_checkpoint *checkpoint = &decoded.checkpoint;
+	struct past_attempt saver = {.worker = checkpoint->worker};
+
+	if (checkpoint->copy == CHECKPOINT_COPY_PINNED || !blob_id_equal(&checkpoint->blob, id))
+		return false;
+	/* If its job has failed with it, the worker may still have an older checkpoint as cache. */
+	if (checkpoint->copy == CHECKPOINT_COPY_OLD &&
+	    !attempt_history_find(decoded.history, checkpoint->attempt, &saver))
+		return false;
+	*out = (struct result_copy){
+		.attempt = {.job = job, .step = ATTEMPT_CHECKPOINT, .number = checkpoint->attempt},
+		.worker = saver.worker,
+		.blob = *id,
+		.state = COPY_NO_QUOTA};
+	return true;
 }

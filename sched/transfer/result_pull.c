@@ -1,6 +1,6 @@
 /* The director's copy of a result archive. It reads the archive from its worker into a blob, and has
  * a second scheduler confirm that. An archive that does not fit is only hashed, so that dependents
- * can still verify it. Either way it must match its own footer, or damage on the worker would get a
+ * and later attempts can still verify it. Either way it must match its own footer, or damage on the worker would get a
  * valid hash. If the worker cannot be reached, another scheduler forwards the reads.
  *
  *     READING -> STORING -> CONFIRMING -> ENDED        a known blob begins at CONFIRMING, and goes
@@ -268,7 +268,7 @@ static enum copy_state take_header(struct transfer *t, struct result_pull *pull,
 		pull->writer->replaced_size = pull->task.replaced.size;
 		blob_writer_reserve(pull->writer, pull->size, t->outbox);
 	}
-	return is_checkpoint(pull) ? pull->unstored : COPY_PENDING; /* nothing needs its hash */
+	return pull->task.skips_hash ? pull->unstored : COPY_PENDING;
 }
 
 static void fail_damaged(struct transfer *t, struct result_pull *pull)
@@ -461,12 +461,7 @@ static void advance(struct transfer *t, struct result_pull *pull)
 		begin_reading(t, pull);
 	} else if (written != BLOB_PENDING) {
 		pull->unstored = written == BLOB_DISK_FAILED ? COPY_DISK_FAILED : COPY_NO_QUOTA;
-		if (is_checkpoint(pull)) {
-			pull->outcome.may_improve = lacks_room;
-			end_pull(t, pull, pull->unstored);
-		} else {
-			begin_reading(t, pull);
-		}
+		begin_reading(t, pull);
 	} else if (pull->in_flight > 0 && t->now_us >= pull->route.deadline_us) {
 		try_next_route(t, pull);
 	}
@@ -493,7 +488,8 @@ static struct result_pull *start_pull(struct transfer *t, struct result_pull **l
 	*link = pull;
 	replicas_forget(t, &task->copy.blob);
 	const bool may_be_stored = result_copy_is_pinned(&task->copy) || task->was_admitted ||
-				   task->copy.state == COPY_LOST || blob != NULL;
+				   task->copy.state == COPY_LOST || blob != NULL ||
+				   (is_checkpoint(pull) && copy_state_is_stored(task->copy.state));
 
 	if (task->copy.blob.size == 0 || !may_be_stored ||
 	    !check_room(t, pull, task->copy.blob.size))

@@ -12,7 +12,7 @@
 #include "core/base/must.h"
 #include "sched/proto/files/tar_scanner.h"
 #include "sched/proto/messages/output_protocol.h"
-#include "sched/transfer/internal.h"
+#include "sched/transfer/checkpoint_relay.h"
 
 /* Chunks in progress. Further requests are refused as retryable. */
 #define RESULT_READS_MAX 64u
@@ -277,6 +277,12 @@ bool transfer_take_download(struct transfer *t, const struct event *event,
 	read.was_damaged = args.was_damaged;
 	start_read(t, read);
 	return true;
+}
+
+void checkpoint_relay_serve(struct transfer *t, const struct caller *caller,
+			    const struct result_copy *original, uint64_t offset)
+{
+	start_read(t, (struct result_read){.caller = *caller, .copy = *original, .offset = offset});
 }
 
 static void send_page(const struct transfer *t, const struct caller *caller, struct bytes text,

@@ -57,19 +57,19 @@ static void finish_scan(struct transfer *t)
 static bool visit_next(struct transfer *t)
 {
 	struct bytes key, record;
-	struct job_files files;
 
 	if (kv_next(t->config.map, buffer_bytes(&t->scan.cursor), &key, &record) != OK) {
 		finish_scan(t);
 		return false;
 	}
-	const enum blob_need need = references_in_record(key, record, &files);
+	const struct record_references references = references_in_record(key, record);
 
-	t->scan.waiting = !visit_and_enter(t, key, &files.upload, need) ||
-			  !visit_and_enter(t, key, &files.input, need) ||
-			  !visit_and_enter(t, key, &files.checkpoint.blob, need);
-	if (t->scan.waiting)
-		return false;
+	for (uint32_t i = 0; i < REFERENCE_COUNT; i++) {
+		t->scan.waiting =
+			!visit_and_enter(t, key, &references.items[i].id, references.items[i].need);
+		if (t->scan.waiting)
+			return false;
+	}
 	buffer_clear(&t->scan.cursor);
 	buffer_must_append(&t->scan.cursor, key);
 	return true;
@@ -89,15 +89,15 @@ void scan_mark_admitted(struct blob *blob, void *transfer)
  * towards their owner's limit. */
 static void visit_pending_record(void *transfer, struct bytes key, struct bytes record)
 {
-	struct job_files files;
+	const struct record_references references = references_in_record(key, record);
 
-	if (references_in_record(key, record, &files) != NEED_ACTIVE)
-		return;
-	const struct blob_id *const ids[] = {&files.upload, &files.input, &files.checkpoint.blob};
+	for (uint32_t i = 0; i < REFERENCE_COUNT; i++) {
+		const struct file_reference *reference = &references.items[i];
 
-	for (size_t i = 0; i < sizeof(ids) / sizeof(*ids); i++) {
-		parts_for_each(transfer, ids[i], scan_mark_admitted, transfer);
-		ledger_enter(transfer, key, ids[i], NEED_ACTIVE);
+		if (!reference_is_pinned(reference))
+			continue;
+		parts_for_each(transfer, &reference->id, scan_mark_admitted, transfer);
+		ledger_enter(transfer, key, &reference->id, NEED_ACTIVE);
 	}
 }
 

@@ -171,6 +171,21 @@ static enum blob_state worse(enum blob_state a, enum blob_state b)
 	return a > b ? a : b;
 }
 
+/* A checkpoint may exceed the quota, and must then not take the room of the job's other files. */
+static enum blob_state want_checkpoint(struct transfer *t, struct id job,
+				       const struct job_files *files, enum blob_state others)
+{
+	const struct blob_id *checkpoint = &files->checkpoint.blob, *bundle = &files->inputs.bundle;
+	const uint64_t bytes = files->upload.size + files->upload.parts_size + files->input.size +
+			       bundle->size + checkpoint->size;
+	const bool has_others =
+		others == BLOB_READY && (bundle->size == 0 || blob_table_find(&t->table, bundle));
+
+	if (bytes > t->table.quota && !has_others)
+		return BLOB_PENDING;
+	return blob_fetches_want_checkpoint(t, checkpoint, job);
+}
+
 enum blob_state transfer_want_input(struct transfer *t, struct id job,
 				    const struct job_files *files, uint64_t now_us,
 				    struct outbox *outbox)
@@ -185,7 +200,7 @@ enum blob_state transfer_want_input(struct transfer *t, struct id job,
 	if (files->input.size > 0)
 		state = worse(state, blob_fetches_want(t, &files->input, job));
 	if (files->checkpoint.blob.size > 0)
-		state = worse(state, blob_fetches_want(t, &files->checkpoint.blob, job));
+		state = worse(state, want_checkpoint(t, job, files, worse(upload, state)));
 	t->input_progress =
 		state == BLOB_READY ? parts_progress(t, &files->upload) : (struct part_progress){0};
 	return worse(upload, state);

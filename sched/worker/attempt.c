@@ -548,8 +548,8 @@ void attempt_ended(struct worker *w, struct spool_entry *entry, struct outbox *o
 		entry->clean ? 0 : stored_output_bytes(entry) + SPOOL_DIRECTORY_OVERHEAD;
 	entry->out_token = read_tail(w, entry, "out", entry->out_size, outbox);
 	entry->err_token = read_tail(w, entry, "err", entry->err_size, outbox);
+	read_checkpoint_size(w, entry, outbox); /* first, for promised_admit() */
 	read_results_size(w, entry, outbox);
-	read_checkpoint_size(w, entry, outbox);
 	output_server_notify(&w->output_server, entry->attempt);
 	finish_if_tails_read(w, entry, outbox);
 }

@@ -176,7 +176,7 @@ await test('a download that breaks off says why', async () => {
   await ui.see('damaged', '.toasts');
 }, /409|net::ERR_/);
 
-await test('a checkpoint that cannot be stored is discarded only after a question', async () => {
+await test('a checkpoint that is lost is discarded only after a question', async () => {
   const script = '[ $WITAN_ATTEMPT = 1 ] || exit 0; head -c 200000 /dev/urandom >state; echo saved; exec sleep 600';
   await witan('limit', 'set', 'root', '--stored-files', '10K');
   const single = await submit('saver', script, '--checkpoint', 'state');
@@ -185,6 +185,11 @@ await test('a checkpoint that cannot be stored is discarded only after a questio
     await until('the state', async () => await witan('logs', running) === 'saved');
     await witan('job', 'abort', running);
     await until('the end', async () => (await show(id)).actions.includes('retry'));
+    execFileSync('find', [lab.base, '-name', 'out.checkpoint', '-delete']);
+    const { worker } = await show(running);
+    await witan('node', 'drain', worker);
+    await until('the loss', async () => (await show(running)).checkpoint_reason.includes('lost it'));
+    await witan('node', 'enable', worker);
     await ui.visit('/jobs?state=failed&q=saver');
     await ui.click('Retry all matching');
     await ui.confirm('Retry 1 job');

@@ -1,7 +1,7 @@
 /* Each round runs a job whose attempts save a checkpoint and fail, until the last saves results. Its
  * worker is then drained. Agents crash at random moments of both. Every attempt must start from the
  * checkpoint of the one before, and the worker may release the results only once a scheduler has them.
- * In every other round, the first checkpoint finds no room, and the job is resumed once there is some.
+ * The rounds differ in what the schedulers can keep (enum hardship), which must make no difference.
  * At the end, a worker tries to leave with a checkpoint that no scheduler has. */
 #include "test/sim/checkpoints.h"
 
@@ -21,12 +21,23 @@
 
 #define HOSTS      6u /* the last is the client, and never fails */
 #define SCHEDULERS 3u
-#define ROUNDS     6u
+#define ROUNDS     (HARDSHIP_COUNT + 1u)
 #define STEP_US    UINT64_C(20000)
 #define STEPS      10000u
 #define CRASHES    3u /* in each half of a round */
 
+enum hardship {
+	HARDSHIP_NONE,
+	HARDSHIP_NO_ROOM,     /* for any checkpoint */
+	HARDSHIP_ROOM_VARIES, /* the limit comes and goes */
+	HARDSHIP_EVICTION, /* the job fails at each attempt, and the schedulers lose their copy */
+	HARDSHIP_HOLDER_DOWN, /* there is no room, and the first attempt's worker is off for a while */
+	HARDSHIP_COUNT,
+};
+
 static struct {
+	struct host *worker;       /* of the latest process */
+	struct attempt attempt;    /* likewise */
 	struct blob_id checkpoint; /* of the latest process */
 	uint32_t restored_count;
 } latest;
@@ -61,6 +72,8 @@ void checkpoints_spawn(struct sim *s, struct host *h, struct attempt attempt,
 	latest.restored_count += given->size > 0;
 	files_put(h->files, spool_path(attempt, CHECKPOINT_FILE).s, content);
 	latest.checkpoint = id_of(content, 0);
+	latest.worker = h;
+	latest.attempt = attempt;
 }
 
 /* Repeats the request until a director accepts it, and frees `arguments`. */
@@ -84,15 +97,16 @@ static struct bytes ask_director(struct sim *s, enum rpc_method method, struct b
 	return body;
 }
 
-static struct id submit_retried_job(struct sim *s, struct bytes download)
+static struct id submit_retried_job(struct sim *s, struct bytes download, uint32_t retries,
+				    uint32_t backoff_ms)
 {
 	/* Runs for 30 ms, and exits with 1 before attempt 5. */
 	const struct job_step step = {.command = BYTES("\x94\xa4work\xa2"
 						       "30\xa1"
 						       "1\xa1"
 						       "5"),
-				      .retries = 8,
-				      .backoff_ms = 10};
+				      .retries = retries,
+				      .backoff_ms = backoff_ms};
 	struct submit_request request = {
 		.spec = {.checkpoint = "state", .exec_options.files.download = download}};
 	struct submit_response response = {0};
@@ -183,47 +197,95 @@ static void limit_stored_files(struct sim *s, uint64_t bytes)
 	(void)ask_director(s, RPC_LIMIT_SET, &arguments);
 }
 
-static void resume_with_room(struct sim *s, struct id id)
+static void await_state(struct sim *s, struct id id, enum job_state state, struct job *job)
 {
-	struct job_action_request resume = {.action = JOB_ACTION_RESUME,
-					    .discards_checkpoint = true};
-	struct buffer arguments = BUFFER_INIT(FRAME_MAX);
-	uint32_t crashes_left = CRASHES;
-	struct job job = {0};
+	for (uint32_t i = 0; i < 2 * STEPS && !s->broken; i++) {
+		if (truth_job(s, id, job) && job->state == state)
+			return;
+		(void)sim_run(s, s->now_us + STEP_US);
+	}
+	sim_break(s, "a job with a checkpoint goes on", "it is %s, not %s: %s",
+		  job_state_name(job->state), job_state_name(state), job->reason);
+}
 
-	for (uint32_t i = 0;
-	     i < STEPS && !s->broken && !(truth_job(s, id, &job) && job.state == JOB_STOPPED); i++)
-		advance(s, &crashes_left);
-	if (job.state != JOB_STOPPED)
-		sim_break(s, "a job stops if its only checkpoint finds no room", "%s", job.reason);
-	limit_stored_files(s, LIMIT_UNLIMITED);
-	crashes_left = CRASHES;
-	for (uint64_t steps = rng_below(&s->rng, 20); steps > 0; steps--)
-		advance(s, &crashes_left);
-	id_format(id, resume.prefix);
-	must_ok(job_action_request_encode(&resume, &arguments));
+/* A failed job's copy may be evicted at any time. Its worker must then still have the original. */
+static void evict_and_retry(struct sim *s, const struct job *job)
+{
+	struct job_action_request retry = {.action = JOB_ACTION_RETRY};
+	struct buffer arguments = BUFFER_INIT(FRAME_MAX);
+	const struct blob_text path = blob_id_path(&job->checkpoint.blob);
+	const struct id id = job->id;
+
+	(void)sim_run(s, s->now_us + 5 * SECOND_US);
+	if (!files_have(latest.worker->files, spool_path(latest.attempt, CHECKPOINT_FILE).s) ||
+	    files_have(latest.worker->files, spool_path(latest.attempt, SPOOL_RELEASED_FILE).s))
+		sim_break(s, "a worker keeps the checkpoint of a job that can be retried",
+			  "attempt %u", latest.attempt.number);
+	for (struct host *h = s->host; h < s->host + SCHEDULERS; h++)
+		files_drop(h->files, path.s);
+	id_format(id, retry.prefix);
+	must_ok(job_action_request_encode(&retry, &arguments));
 	(void)ask_director(s, RPC_JOB_ACTION, &arguments);
 }
 
-static void run_round(struct sim *s, bool lacks_room)
+/* The job must neither fail nor start over meanwhile. The client's host stays up. */
+static void turn_holder_off(struct sim *s, struct id id)
+{
+	struct job job = {0};
+
+	await_state(s, id, JOB_SCHEDULED, &job);
+	struct host *holder = latest.worker;
+
+	if (s->broken || holder == &s->host[HOSTS - 1])
+		return;
+	host_kill(s, holder);
+	await_state(s, id, JOB_STOPPED, &job);
+	host_start(s, holder);
+}
+
+static void vary_room(struct sim *s, struct id id)
+{
+	uint32_t crashes_left = CRASHES;
+	struct job job = {0};
+
+	for (uint32_t i = 0; i < 20 && !(truth_job(s, id, &job) && job_succeeded(&job)); i++) {
+		limit_stored_files(s, rng_below(&s->rng, 2) ? 1 : LIMIT_UNLIMITED);
+		for (uint64_t steps = rng_below(&s->rng, 10); steps > 0; steps--)
+			advance(s, &crashes_left);
+	}
+}
+
+static void run_round(struct sim *s, enum hardship hardship)
 {
 	uint32_t crashes_left = CRASHES;
 	struct job job = {0};
 
 	latest.checkpoint = (struct blob_id){0};
-	if (lacks_room)
+	if (hardship == HARDSHIP_NO_ROOM || hardship == HARDSHIP_HOLDER_DOWN)
 		limit_stored_files(s, 1);
-	const struct id id = submit_retried_job(s, BYTES("f\n"));
+	const struct id id =
+		submit_retried_job(s, BYTES("f\n"), hardship == HARDSHIP_EVICTION ? 0 : 8,
+				   hardship == HARDSHIP_HOLDER_DOWN ? 500 : 10);
 
-	if (lacks_room)
-		resume_with_room(s, id);
-	for (uint32_t i = 0;
-	     i < STEPS && !s->broken && !(truth_job(s, id, &job) && job_succeeded(&job)); i++)
+	if (hardship == HARDSHIP_ROOM_VARIES)
+		vary_room(s, id);
+	if (hardship == HARDSHIP_HOLDER_DOWN)
+		turn_holder_off(s, id);
+	for (uint32_t i = 0; i < 2 * STEPS && !s->broken; i++) {
+		const bool is_known = truth_job(s, id, &job);
+
+		if (is_known && job_succeeded(&job))
+			break;
+		if (is_known && job.state == JOB_FAILED && hardship == HARDSHIP_EVICTION)
+			evict_and_retry(s, &job);
 		advance(s, &crashes_left);
-	if (job_succeeded(&job))
-		check_drain(s, &job);
-	else
+	}
+	if (!job_succeeded(&job)) {
 		sim_break(s, "a job with a checkpoint succeeds", "%s", job.reason);
+		return;
+	}
+	limit_stored_files(s, LIMIT_UNLIMITED);
+	check_drain(s, &job);
 }
 
 static void check_leave_without_schedulers(struct sim *s)
@@ -234,7 +296,7 @@ static void check_leave_without_schedulers(struct sim *s)
 	for (struct host *h = worker + 1; h < s->host + HOSTS; h++)
 		administer(s, h->identity.id, WORKER_ACTION_DRAIN);
 	latest.checkpoint = (struct blob_id){0};
-	const struct id id = submit_retried_job(s, (struct bytes){0});
+	const struct id id = submit_retried_job(s, (struct bytes){0}, 8, 10);
 
 	for (uint32_t i = 0; i < 20 * STEPS && !s->broken && latest.checkpoint.size == 0; i++)
 		(void)sim_run(s, s->now_us + STEP_US / 20);
@@ -270,7 +332,7 @@ bool checkpoints_run(uint64_t seed, const char *store, bool loud)
 	(void)sim_run(s, s->now_us + 3000 * STEP_US);
 	uploads_client_open(s);
 	for (uint32_t round = 0; round < ROUNDS && !s->broken; round++)
-		run_round(s, round % 2 == 1);
+		run_round(s, round % HARDSHIP_COUNT);
 	if (!s->broken)
 		check_leave_without_schedulers(s);
 	uploads_client_close();

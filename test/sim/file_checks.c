@@ -316,24 +316,32 @@ static void record_confirmations(struct sim *s, const struct job *dependent)
 
 static void check_checkpoint(struct sim *s, const struct job *before, const struct job *after)
 {
-	static const char invariant[] = "15: a saved checkpoint is stored before the next attempt";
+	static const char invariant[] =
+		"15: a saved checkpoint is recorded before the next attempt";
 	const struct job_checkpoint *checkpoint = &after->checkpoint;
 	const struct attempt saved = checkpoint_of(after->id, before->attempt);
+	const bool went_back = checkpoint->attempt < before->checkpoint.attempt;
+
+	if (went_back) {
+		expect_copies(s, invariant, after->id, &checkpoint->blob, 1);
+	} else if (!blob_id_equal(&checkpoint->blob, &before->checkpoint.blob)) {
+		if (!is_archive_of(&checkpoint->blob, saved))
+			sim_break(s, invariant, "job %s records one that attempt %u did not save",
+				  id_text(after->id).s, saved.number);
+		if (checkpoint->copy != CHECKPOINT_COPY_NONE)
+			expect_copies(s, invariant, after->id, &checkpoint->blob, 1);
+	}
+	if (after->failed_tries <= before->failed_tries || checkpoint->attempt == saved.number)
+		return;
 	/* The invariant has its own list, so that witan cannot excuse another outcome. */
 	const bool had_no_room = checkpoint->outcome == CHECKPOINT_NO_QUOTA ||
 				 checkpoint->outcome == CHECKPOINT_OVER_OWNER_LIMIT ||
 				 checkpoint->outcome == CHECKPOINT_OVER_FILES_MAX ||
 				 checkpoint->outcome == CHECKPOINT_DISK_FAILED;
 
-	if (!blob_id_equal(&checkpoint->blob, &before->checkpoint.blob)) {
-		if (!is_archive_of(&checkpoint->blob, saved))
-			sim_break(s, invariant, "job %s records one that attempt %u did not save",
-				  id_text(after->id).s, saved.number);
-		expect_copies(s, invariant, after->id, &checkpoint->blob, 1);
-	}
-	if (after->failed_tries <= before->failed_tries || checkpoint->attempt == saved.number)
-		return;
-	if (had_no_room && checkpoint->checked_attempt == saved.number)
+	/* UPGRADE_FROM(0.6.0): below SCHEMA_HELD_CHECKPOINTS, one without room is not relayed. */
+	if (had_no_room && checkpoint->checked_attempt == saved.number &&
+	    checkpoint->copy == CHECKPOINT_COPY_OLD)
 		return;
 	if (has_original(s, before->worker, saved))
 		sim_break(s, invariant, "job %s dropped that of attempt %u: %s",

@@ -10,7 +10,7 @@ bool jobs_read_reference(struct api_call *call, char out[JOB_REF_LEN + 1]);
 
 #define DISCARD_CHECKPOINT_FIELD                                                                   \
 	FIELD("discard_checkpoint", BOOL,                                                          \
-	      "Go on even if the latest checkpoint cannot be stored. A refusal for that has this " \
+	      "Go on even if the latest checkpoint cannot be read. A refusal for that has this "   \
 	      "name as its `field`")
 
 extern const struct api_schema job_summary_schema, job_filter_schema;

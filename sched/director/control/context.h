@@ -57,7 +57,6 @@ struct director {
 	struct assign_state *assign;
 	struct backup_state *backup;
 	struct calendar_runner_state *calendar_runner;
-	struct checkpoints_state *checkpoints;
 	struct deferred_actions *deferred_actions;
 	struct drains_state *drains;
 	struct event_log_state *event_log;

@@ -67,11 +67,17 @@ static void update_queued_count(struct job_index *index, const struct job_entry 
 	index->queued_count -= entry->state == JOB_QUEUED;
 }
 
-static void set_lacks_checkpoint(struct job_index *index, struct job_entry *entry, bool lacks)
+static void update_checkpoint(struct job_entry *entry, const struct job *job)
 {
-	index->lacks_checkpoint_count += lacks;
-	index->lacks_checkpoint_count -= entry->lacks_checkpoint;
-	entry->lacks_checkpoint = lacks;
+	entry->lacks_checkpoint = checkpoint_needs_consent(job);
+	entry->has_checkpoint_holder = !id_is_none(checkpoint_holder(job));
+	entry->has_spare_checkpoint = job->checkpoint.copy == CHECKPOINT_COPY_SPARE;
+	if (entry->has_checkpoint_holder) {
+		entry->had_checkpoint_holder = true;
+	} else {
+		entry->has_lost_checkpoint = false;
+		entry->checkpoint_move = 0;
+	}
 }
 
 /* Apply an array's record. A retry, its rollback or a cancellation changes which list the failed
@@ -271,10 +277,7 @@ static void copy_from_record(struct job_index *index, struct job_entry *entry,
 
 	entry->resolves_image = job_attempt(job).step & ATTEMPT_RESOLVES_IMAGE;
 	update_queued_count(index, entry, job->state);
-	set_lacks_checkpoint(index, entry, checkpoint_blocks_job(job));
-	entry->has_checkpoint_holder = !id_is_none(checkpoint_holder(job));
-	if (!entry->has_checkpoint_holder)
-		entry->checkpoint_retry = 0;
+	update_checkpoint(entry, job);
 	entry->state = job->state;
 	entry->ended = job_state_is_ended(job->state);
 	entry->element_wait = element_wait_of(job);
@@ -319,7 +322,6 @@ static void free_entry(struct job_index *index, struct job_entry *entry)
 	job_slots_release(index, entry);
 	job_links_leave_flow(index, entry);
 	update_queued_count(index, entry, JOB_NONE);
-	set_lacks_checkpoint(index, entry, false);
 	job_history_update(&index->history, &entry->history, JOB_NONE, 0);
 	TAILQ_INSERT_HEAD(&index->free_entries, entry, link);
 }

@@ -104,9 +104,12 @@ struct job_entry {
 	bool has_affinity : 1;
 	unsigned name_hash : 7;
 	unsigned element_wait : 2;      /* enum element_wait */
-	bool lacks_checkpoint : 1;      /* see checkpoint_blocks_job() */
+	bool lacks_checkpoint : 1;      /* see checkpoint_needs_consent() */
 	bool has_checkpoint_holder : 1; /* see checkpoint_holder() */
-	unsigned checkpoint_retry : 2;  /* enum copy_retry */
+	bool had_checkpoint_holder : 1; /* now or earlier, so workers may have one to release */
+	bool has_spare_checkpoint : 1;  /* CHECKPOINT_COPY_SPARE */
+	bool has_lost_checkpoint : 1;   /* its holder cannot supply it; for checkpoint_loss.c */
+	unsigned checkpoint_move : 2;   /* enum checkpoint_move */
 	bool moves_interim_results : 1; /* their copy is requested or recorded; for result_copies.c */
 	unsigned save_failure : 2;      /* of the report that waits for its checkpoint */
 	bool counts_as_queued : 1;      /* in its owner's `queued` */
@@ -135,7 +138,6 @@ struct job_index {
 	size_t count;
 	struct fair_queue fair_queue;
 	uint32_t queued_count; /* jobs in JOB_QUEUED */
-	uint32_t lacks_checkpoint_count;
 	uint64_t last_term_us; /* no term of results ends later, in running time */
 	struct timer_heap timers;
 	struct timer_heap retry_timers; /* on the monotonic clock */

@@ -17,7 +17,9 @@
 #include "sched/director/control/limits/limit_checks.h"
 #include "sched/director/control/queue/wait_reason.h"
 #include "sched/director/control/reply.h"
-#include "sched/director/control/results/checkpoint_retry.h"
+#include "sched/director/control/results/checkpoint_loss.h"
+#include "sched/director/control/results/checkpoints.h"
+#include "sched/director/control/results/result_copies.h"
 #include "sched/director/control/workers/announce.h"
 #include "sched/director/control/workers/leases.h"
 #include "sched/director/control/workers/worker_command.h"
@@ -393,18 +395,34 @@ static const char *action_warning(const struct director *d, const struct job_vie
 }
 
 #define CHECKPOINT_REFUSAL                                                                         \
-	"its latest checkpoint is damaged, or has no room; `witan why` says which. To go on "      \
+	"its latest checkpoint cannot be used; `witan job show` has the reason. To go on "         \
 	"without it, add --discard-checkpoint to `witan job resume`, `retry` or `rerun`, or "      \
 	"discard_checkpoint=true in the API"
 
-static bool would_lose_checkpoint(const struct director *d, const struct job_view *view,
-				  const struct job_action_request *args)
+static bool continues_from_checkpoint(const struct job_view *view, enum job_action action)
 {
-	const bool resumes = args->action == JOB_ACTION_RESUME && !job_is_array(&view->job);
-	const bool retries = args->action == JOB_ACTION_RETRY && !is_cancelled_element(&view->job);
+	if (action == JOB_ACTION_RESUME)
+		return !job_is_array(&view->job) && view->job.state == JOB_STOPPED;
+	return action == JOB_ACTION_RETRY && !is_cancelled_element(&view->job);
+}
 
-	return (resumes || retries) && !args->discards_checkpoint &&
-	       checkpoint_retry_gives_up(d, view->entry, &view->job);
+/* Returns true if it has responded. */
+static bool refuse_for_checkpoint(struct director *d, struct job_view *view,
+				  const struct job_action_request *args,
+				  const struct reply_target *reply)
+{
+	if (!continues_from_checkpoint(view, args->action))
+		return false;
+	if (args->discards_checkpoint) {
+		checkpoint_loss_discard_unreadable(d, &view->job);
+		return false;
+	}
+	if (!checkpoint_loss_needs_consent(d, view->entry, &view->job))
+		return false;
+	/* One without a hash may be usable when the request is repeated. */
+	result_copies_queue_checkpoint(d, view->entry, CHECKPOINT_LATER_TRY);
+	reply_refuse_as(d, reply, EXIT_ERROR, RPC_ERROR_LOSES_CHECKPOINT, CHECKPOINT_REFUSAL);
+	return true;
 }
 
 static void run_action(struct director *d, struct job_view *view,
@@ -420,11 +438,8 @@ static void run_action(struct director *d, struct job_view *view,
 		reply_ok_with_warning(d, reply, warning);
 		return;
 	}
-	if (!reason && would_lose_checkpoint(d, view, args)) {
-		reply_refuse_as(d, reply, EXIT_ERROR, RPC_ERROR_LOSES_CHECKPOINT,
-				CHECKPOINT_REFUSAL);
+	if (!reason && refuse_for_checkpoint(d, view, args, reply))
 		return;
-	}
 	if (!reason && args->action == JOB_ACTION_RETRY && refuse_over_limit(d, entry, job, reply))
 		return;
 	if (!reason)
@@ -573,21 +588,6 @@ static bool is_settled(const struct director *d, const struct job_view *view)
 	       (!array || !array->entry || is_active || job_entry_is_committed(array->entry));
 }
 
-/* The entry whose checkpoints the request must try to store first, or NULL. */
-static struct job_entry *find_checkpointed(struct director *d, const struct job_view *view,
-					   const struct job_action_request *args,
-					   const struct reply_target *reply)
-{
-	const bool retries = args->requeue || args->action == JOB_ACTION_RETRY;
-	const bool resumes = args->action == JOB_ACTION_RESUME && !job_is_array(&view->job);
-	const bool runs_again = job_state_is_ended(view->job.state) ? retries : resumes;
-
-	if (!runs_again || job_view_is_derived(view) || !view->entry->has_checkpoint ||
-	    !owner_allows_job(d->map, &view->job, &reply->caller))
-		return NULL;
-	return job_index_find(&d->jobs, view->job.id);
-}
-
 /* Returns false if the request has to wait for a commit. */
 static bool try_request(struct director *d, struct id job, const struct job_action_request *args,
 			const struct reply_target *reply)
@@ -600,15 +600,8 @@ static bool try_request(struct director *d, struct id job, const struct job_acti
 	}
 	if (!is_settled(d, &view))
 		return false;
-	struct job_entry *checkpointed = find_checkpointed(d, &view, args, reply);
-	const enum copy_retry retry =
-		checkpointed ? checkpoint_retry_once(d, checkpointed) : COPY_RETRY_NONE;
-
-	if (retry == COPY_RETRY_POSTPONED)
-		reply_conflict(d, reply, ERROR_CHECKPOINT_POSTPONED);
-	else if (retry == COPY_RETRY_NONE)
-		run_request(d, &view, args, reply);
-	return retry != COPY_RETRY_QUEUED;
+	run_request(d, &view, args, reply);
+	return true;
 }
 
 static void run_or_defer(struct director *d, const char *reference,
@@ -618,12 +611,8 @@ static void run_or_defer(struct director *d, const char *reference,
 
 	if (!job_lookup_view(d, reference, &view, reply))
 		return;
-	struct job_entry *checkpointed = find_checkpointed(d, &view, args, reply);
-
-	if (checkpointed)
-		checkpoint_retry_forget(d, checkpointed); /* there may be room by now */
 	if (!try_request(d, view.job.id, args, reply))
-		deferred_actions_add(d, view.job.id, args, reply, checkpointed != NULL);
+		deferred_actions_add(d, view.job.id, args, reply);
 }
 
 /* For the methods whose only argument is the job. */

@@ -8,7 +8,6 @@
 #include "sched/director/control/jobs/job_lookup.h"
 #include "sched/director/control/jobs/steps.h"
 #include "sched/director/control/reply.h"
-#include "sched/director/control/results/checkpoint_retry.h"
 #include "sched/director/control/role/failover.h"
 #include "sched/director/rpc/handlers.h"
 #include "sched/director/rpc/job_actions.h"
@@ -82,19 +81,6 @@ static bool apply_limits(struct director *d, struct job *job, const struct rerun
 	return !problem;
 }
 
-/* The client repeats the request, and so collects the outcome of the try. */
-static bool refuse_for_checkpoint(struct director *d, struct job_entry *entry,
-				  const struct reply_target *reply)
-{
-	const enum copy_retry retry = checkpoint_retry_once(d, entry);
-
-	if (retry == COPY_RETRY_QUEUED)
-		reply_error(reply, EXIT_NO_DIRECTOR, ERROR_STORING_CHECKPOINT, d->outbox);
-	else if (retry == COPY_RETRY_POSTPONED)
-		reply_conflict(d, reply, ERROR_CHECKPOINT_POSTPONED);
-	return retry != COPY_RETRY_NONE;
-}
-
 void rpc_handle_job_rerun(struct director *d, const struct rpc_request *request,
 			  const struct reply_target *reply)
 {
@@ -118,8 +104,7 @@ void rpc_handle_job_rerun(struct director *d, const struct rpc_request *request,
 			    d->outbox);
 	} else if (conflict) {
 		reply_conflict(d, reply, conflict);
-	} else if (apply_limits(d, &job, &args.limits, reply) &&
-		   !refuse_for_checkpoint(d, entry, reply)) {
+	} else if (apply_limits(d, &job, &args.limits, reply)) {
 		if (args.upload.size > 0)
 			steps_replace_upload(d, &job, &args.upload);
 		steps_prepare_resize(d, &job, &earlier, &job.spec);

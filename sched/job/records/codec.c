@@ -60,6 +60,11 @@ static bool has_history(const void *record)
 	return job->ready_us || job->history.len;
 }
 
+static bool has_checkpoint_copy(const void *record)
+{
+	return ((const struct job *)record)->checkpoint.copy != CHECKPOINT_COPY_OLD;
+}
+
 static bool has_checkpoint(const void *record)
 {
 	return ((const struct job *)record)->checkpoint.checked_attempt > 0;
@@ -94,8 +99,9 @@ static enum err check_job(struct job *job)
 		job->losses = (struct job_losses){0};
 	if (!has_checkpoint(job))
 		job->checkpoint = (struct job_checkpoint){0};
-	if (job->state == JOB_NONE || job->checkpoint.blob.parts_size > 0 ||
-	    job->progress.next_index > 2 * ARRAY_INDEX_MAX)
+	if (!checkpoint_is_valid(&job->checkpoint))
+		return ERR_MALFORMED;
+	if (job->state == JOB_NONE || job->progress.next_index > 2 * ARRAY_INDEX_MAX)
 		return ERR_MALFORMED;
 	if (job_is_array(job) && (job_is_element(job) || is_assigned))
 		return ERR_MALFORMED;
@@ -244,7 +250,13 @@ CODEC_TABLE(job, job,
 	    FIELDS_IF(has_writes,
 		      FIELD_BOOL(writes.is_measured),
 		      FIELD_CUSTOM(writes.unwritten, pattern_set)),
-	    FIELDS_IF_SET(FIELD_U64(results.until_us), FIELD_BOOL(results.was_read)));
+	    FIELDS_IF_SET(FIELD_U64(results.until_us), FIELD_BOOL(results.was_read)),
+	    FIELDS_IF(has_checkpoint_copy,
+		      FIELD_ENUM(checkpoint.copy, CHECKPOINT_COPY_COUNT),
+		      FIELD_ID(checkpoint.worker),
+		      FIELD_BOOL(checkpoint.awaits_worker),
+		      FIELD_CUSTOM(checkpoint.earlier_blob, blob_id),
+		      FIELD_U32(checkpoint.earlier_attempt)));
 
 static enum err decode_job(struct bytes record, bool trusts_lists, struct job *out)
 {

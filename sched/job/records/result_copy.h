@@ -55,6 +55,8 @@ struct copy_task {
 	bool is_scheduler_down;  /* one that may return with the copy */
 	bool waits_for_room;     /* the first try for a checkpoint, or for interim results */
 	bool was_admitted;       /* no limit refuses it: it was released only while its job ran */
+	/* UPGRADE_FROM(0.6.0): delete this; it is true only below SCHEMA_HELD_CHECKPOINTS. */
+	bool skips_hash;         /* of a checkpoint that does not fit */
 	struct blob_id replaced; /* the previous checkpoint, if this is one */
 	uint64_t owner_limit;    /* on the bytes that its owner stores; UINT64_MAX for none */
 	/* When a job or a user began to wait for it, or 0. No refusal rests on usage from before. */

@@ -71,7 +71,7 @@ async function continueJob(job, action) {
       title: `${verb} ${jobTitle(job)} without the latest checkpoint?`,
       text: [
         job.checkpoint_reason && `${capitalize(job.checkpoint_reason)}. `,
-        job.array ? 'An element whose checkpoint cannot be stored' : 'The job',
+        job.array ? 'An element whose checkpoint cannot be read' : 'The job',
         ' continues from its previous checkpoint, or starts over. The work since then is lost.',
       ],
       label: `Discard and ${action}`,

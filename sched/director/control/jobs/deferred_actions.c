@@ -4,18 +4,15 @@
 #include <stdlib.h>
 
 #include "core/base/grow.h"
-#include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "core/proto/rpc.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/reply.h"
-#include "sched/director/control/results/checkpoint_retry.h"
 
 struct deferred_action {
 	struct id job;
 	struct job_action_request args;
 	struct reply_target reply;
-	uint64_t deadline_us; /* UINT64_MAX unless it may wait for a checkpoint */
 };
 
 struct deferred_actions {
@@ -25,7 +22,7 @@ struct deferred_actions {
 };
 
 void deferred_actions_add(struct director *d, struct id job, const struct job_action_request *args,
-			  const struct reply_target *reply, bool may_await_checkpoint)
+			  const struct reply_target *reply)
 {
 	if (d->deferred_actions->count == DEFERRED_REQUESTS_MAX) {
 		reply_refuse(d, reply, EXIT_NO_DIRECTOR,
@@ -34,39 +31,8 @@ void deferred_actions_add(struct director *d, struct id job, const struct job_ac
 	}
 	GROW(d->deferred_actions->items, d->deferred_actions->capacity,
 	     d->deferred_actions->count + 1, 16);
-	d->deferred_actions->items[d->deferred_actions->count++] = (struct deferred_action){
-		.job = job,
-		.args = *args,
-		.reply = *reply,
-		.deadline_us =
-			may_await_checkpoint ? d->now_us + CHECKPOINT_RETRY_WAIT_US : UINT64_MAX};
-}
-
-/* A large checkpoint takes longer than a client waits. So such an action is refused after a short
- * time, and does not take effect after its client has given up. The copy continues. */
-static void deferred_actions_turn(struct director *d)
-{
-	uint32_t kept = 0;
-
-	for (uint32_t i = 0; i < d->deferred_actions->count; i++) {
-		const struct deferred_action *deferred = &d->deferred_actions->items[i];
-
-		if (d->now_us >= deferred->deadline_us)
-			reply_error(&deferred->reply, EXIT_NO_DIRECTOR, ERROR_STORING_CHECKPOINT,
-				    d->outbox);
-		else
-			d->deferred_actions->items[kept++] = *deferred;
-	}
-	d->deferred_actions->count = kept;
-}
-
-static uint64_t deferred_actions_deadline_us(const struct director *d)
-{
-	uint64_t deadline_us = UINT64_MAX;
-
-	for (uint32_t i = 0; i < d->deferred_actions->count; i++)
-		deadline_us = min_u64(deadline_us, d->deferred_actions->items[i].deadline_us);
-	return deadline_us;
+	d->deferred_actions->items[d->deferred_actions->count++] =
+		(struct deferred_action){.job = job, .args = *args, .reply = *reply};
 }
 
 void deferred_actions_run(struct director *d, job_action_fn *run)
@@ -109,6 +75,4 @@ const struct director_module deferred_actions_module = {
 	.state = MODULE_STATE(deferred_actions),
 	.close = deferred_actions_fini,
 	.stop = deferred_actions_stop,
-	.turn = deferred_actions_turn,
-	.deadline_us = deferred_actions_deadline_us,
 };

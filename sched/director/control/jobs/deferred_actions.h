@@ -1,5 +1,4 @@
-/* Operator actions that wait because their job has an uncommitted change, or for the copy of
- * its checkpoint. */
+/* Operator actions that wait because their job has an uncommitted change. */
 #pragma once
 
 #include <stdint.h>
@@ -20,7 +19,7 @@ typedef bool job_action_fn(struct director *d, struct id job, const struct job_a
 
 /* Queue an action, or refuse it with a retryable error if the queue is full. */
 void deferred_actions_add(struct director *d, struct id job, const struct job_action_request *args,
-			  const struct reply_target *reply, bool may_await_checkpoint);
+			  const struct reply_target *reply);
 
 /* Call `run` for each action, in order. */
 void deferred_actions_run(struct director *d, job_action_fn *run);

@@ -11,6 +11,7 @@
 #include "sched/director/control/jobs/accounting.h"
 #include "sched/director/control/jobs/admission.h"
 #include "sched/director/control/queue/given_back.h"
+#include "sched/director/control/results/checkpoint_loss.h"
 #include "sched/director/control/role/failover.h"
 #include "sched/director/control/txn.h"
 #include "sched/director/control/workers/failing_workers.h"
@@ -171,6 +172,13 @@ static void suspect_upload(struct job_attempts_state *state, struct blob_id uplo
 		state->suspect_uploads[state->suspect_count++] = upload;
 }
 
+/* The refusal does not say which file the worker could not get. */
+static bool lacks_checkpoint(const struct job *job, const struct attempt_report *report)
+{
+	return checkpoint_is_relayed(&job->checkpoint) &&
+	       (report->code == REFUSAL_UNSTARTED || report->code == REFUSAL_LOST_INPUT);
+}
+
 static bool is_failed_prolog(const struct attempt_report *report)
 {
 	return report->code == REFUSAL_WORKER_FAULT &&
@@ -210,7 +218,7 @@ void job_attempts_handle_refusal(struct director *d, struct job_entry *entry,
 	if (txn_read_job(d, entry, &job) != OK)
 		return;
 	/* One owner's input must not keep the other owners from the worker. */
-	if (entry->worker && !is_about_input(report)) {
+	if (entry->worker && !is_about_input(report) && !lacks_checkpoint(&job, report)) {
 		worker_entry_start_backoff(entry->worker, shortage_of(&job, report), d->now_us);
 		schedule_backoff_end(d, entry->worker);
 	}
@@ -239,6 +247,11 @@ void job_attempts_handle_refusal(struct director *d, struct job_entry *entry,
 		job.rejections += !failing_workers_observe_input_refusal(d, entry, &job);
 	else
 		job.rejections += report->code != REFUSAL_WORKER_FAULT;
+	if (!was_lost && lacks_checkpoint(&job, report) &&
+	    checkpoint_loss_handle_refusal(d, entry, &job)) {
+		job_attempts_ack_on_commit(txn_stage_job(d, entry, &job), report->attempt, peer);
+		return;
+	}
 	if (was_lost || job.state == JOB_CANCELLING || job.state == JOB_ABORTING)
 		job_mark_lost(&job,
 			      report->code == REFUSAL_NO_WORKDIR ? JOB_LOSS_WORKER

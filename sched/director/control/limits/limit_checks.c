@@ -208,7 +208,7 @@ uint8_t limit_checks_retry(const struct director *d, const struct job_entry *ent
 	if (limit == UINT64_MAX || !d->config.admit_files)
 		return EXIT_OK;
 	files.upload = row_files_stored_upload(&job->spec);
-	files.checkpoint.blob = job->checkpoint.blob;
+	files.checkpoint.blob = checkpoint_pinned_blob(&job->checkpoint);
 	return d->config.admit_files(d->config.context, job->uid, limit, &files, text);
 }
 

@@ -1,42 +1,42 @@
 /* Stores the checkpoints of attempts that have ended (sched/job/checkpoint.h). Their copy tasks run
- * among those of result_copies.h. */
+ * among those of result_copies.h.
+ *
+ * The first try delays the attempt's report. While a worker then holds the checkpoint, each audit tries
+ * again, as do a drain and each change of a job that runs again. Nobody waits for those, because the worker can serve it. */
 #pragma once
 
-#include "sched/director/control/module.h"
 #include "sched/director/model/job_index.h"
 #include "sched/job/records/result_copy.h"
 
 struct director;
 
-extern const struct director_module checkpoints_module;
+/* A drain's request for a pinned copy. */
+enum checkpoint_move { CHECKPOINT_MOVE_NONE, CHECKPOINT_MOVE_QUEUED, CHECKPOINT_MOVE_FAILED };
+
+/* Stands for the attempt in a try that is not the first. */
+#define CHECKPOINT_LATER_TRY 0u
 
 /* Whether this report about the entry's current attempt has to wait for a checkpoint. */
 bool checkpoints_delay_report(const struct director *d, const struct job_entry *entry,
 			      const struct attempt_report *report);
-/* Returns false if the job has no checkpoint to copy any more. Accepts a NULL entry. */
+/* Returns false if there is nothing to copy. Accepts a NULL entry. */
 bool checkpoints_prepare_task(const struct director *d, const struct job_entry *entry,
-			      struct copy_task *out);
+			      uint32_t attempt, struct copy_task *out);
 void checkpoints_finish_task(struct director *d, const struct copy_task *task,
 			     const struct copy_outcome *outcome);
-/* Whether only its worker has the checkpoint of this attempt. */
-bool checkpoints_is_unstored(const struct director *d, struct attempt attempt);
+/* Whether the job runs again, and the first try has not pinned its checkpoint. */
+bool checkpoints_need_pin(const struct director *d, const struct job_entry *entry);
 
-/* --- Checkpoints that the schedulers may evict --- */
-
-/* Whether the attempt's checkpoint is stored only for a retry. Its worker then keeps a copy. */
+/* Whether the job's checkpoint is needed, and no scheduler has pinned a copy. */
+bool checkpoints_is_held(const struct director *d, const struct job_entry *entry);
+/* Whether the worker of this attempt has to keep its checkpoint. Accepts a NULL entry. */
+bool checkpoints_is_held_for(const struct director *d, const struct job_entry *entry,
+			     struct attempt attempt);
+/* For the acknowledgement of its report: the same, or its user may want to repair it. */
+bool checkpoints_is_to_keep(const struct director *d, struct attempt attempt);
+/* UPGRADE_FROM(0.6.0): delete this and `may_need_checkpoint`, which apply below SCHEMA_HELD_CHECKPOINTS. */
 bool checkpoints_may_be_evicted(const struct director *d, struct attempt attempt);
-/* If such a checkpoint is gone, record that it awaits room. Returns whether that has been staged. */
-bool checkpoints_notice_eviction(struct director *d, struct job_entry *entry);
-
-/* --- Checkpoints for which there was no room --- */
-
-/* False for an ended element whose array was since retried, cancelled or archived. */
-bool checkpoints_job_may_continue(const struct director *d, const struct job_entry *entry);
-/* Whether the job's latest checkpoint is on its worker, and is still to be stored. It expires like
- * results. */
-bool checkpoints_await_room(const struct director *d, const struct job_entry *entry);
-/* Likewise, and it is that of this attempt. */
-bool checkpoints_await_room_for(const struct director *d, const struct job_entry *entry,
-				struct attempt attempt);
-/* When a try of checkpoint_retry.h last ended. */
-uint64_t checkpoints_last_try_us(const struct director *d);
+/* Whether a held checkpoint was never stored, or is gone from the director. */
+bool checkpoints_lacks_copy(const struct director *d, const struct job *job);
+/* Whether the history has to keep the job or array for a checkpoint that the schedulers never had. */
+bool checkpoints_retain_job(const struct director *d, const struct job_entry *job);

@@ -2,7 +2,6 @@
 #include "sched/director/control/results/file_need.h"
 
 #include "sched/director/control/context.h"
-#include "sched/director/control/results/checkpoints.h"
 #include "sched/director/control/results/inputs.h"
 #include "sched/director/control/results/result_terms.h"
 
@@ -53,12 +52,32 @@ static struct file_need need_of_unpacked(const struct director *d, const struct 
 	return (struct file_need){.verdict = FILE_NEEDED, .for_owner = entry->ended};
 }
 
+/* For a job or element that has ended. */
+static bool may_be_retried(const struct director *d, const struct job_entry *entry)
+{
+	const struct array_state *array = job_index_parent_array(&d->jobs, entry);
+
+	if (entry->state != JOB_FAILED && entry->state != JOB_ABORTED)
+		return false;
+	if (!array)
+		return true;
+	if (!array->entry || array->progress.cancelled)
+		return false;
+	return !array->entry->ended || array->entry->state == JOB_FAILED;
+}
+
 static struct file_need need_of_checkpoint(const struct director *d, const struct job_entry *entry)
 {
-	if (!entry->has_checkpoint_holder || !checkpoints_job_may_continue(d, entry) ||
-	    result_terms_have_expired(d, entry))
+	if (!entry->has_checkpoint)
 		return (struct file_need){.verdict = FILE_CACHE};
-	return (struct file_need){.verdict = FILE_NEEDED, .is_pinned = true};
+	if (!entry->ended)
+		return (struct file_need){.verdict = FILE_NEEDED, .is_pinned = true};
+	/* An end that is not committed may be undone. */
+	if (!job_entry_is_committed(entry))
+		return (struct file_need){.verdict = FILE_NEEDED};
+	if (!may_be_retried(d, entry) || result_terms_have_expired(d, entry))
+		return (struct file_need){.verdict = FILE_CACHE};
+	return (struct file_need){.verdict = FILE_NEEDED};
 }
 
 struct file_need file_need(const struct director *d, const struct job_entry *entry,

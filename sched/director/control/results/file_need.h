@@ -12,7 +12,7 @@
 enum file_kind {
 	FILE_RESULTS,    /* the archives that result_sources.h lists */
 	FILE_UNPACKED,   /* the directory of an attempt whose results could not be packed */
-	FILE_CHECKPOINT, /* the latest checkpoint, while only its worker has it */
+	FILE_CHECKPOINT, /* the latest checkpoint */
 };
 
 enum file_verdict {

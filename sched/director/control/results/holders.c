@@ -81,9 +81,9 @@ static struct id find_checkpoint(const struct director *d, const struct job_entr
 {
 	struct job job;
 
-	if (!checkpoints_await_room(d, entry) || txn_read_job(d, entry, &job) != OK)
+	if (!checkpoints_is_held(d, entry) || txn_read_job(d, entry, &job) != OK)
 		return id_none;
-	return checkpoint_holder(&job);
+	return checkpoints_lacks_copy(d, &job) ? checkpoint_holder(&job) : id_none;
 }
 
 static bool has_promised_results(const struct director *d, const struct job_entry *entry)

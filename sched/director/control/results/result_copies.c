@@ -51,11 +51,11 @@ static void push_job(struct copy_stack *stack, struct id job, enum copy_origin o
 }
 
 static void push_checkpoint(struct copy_stack *stack, const struct job_entry *entry,
-			    enum copy_origin origin)
+			    uint32_t attempt, enum copy_origin origin)
 {
 	copy_stack_push(stack, (struct copy_item){.job = entry->id,
 						  .kind = COPY_KIND_CHECKPOINT,
-						  .attempt = entry->attempt,
+						  .attempt = attempt,
 						  .origin = origin});
 }
 
@@ -221,8 +221,8 @@ void result_copies_job_committed(struct director *d, struct job_entry *entry)
 			state->tasks[i] = state->tasks[--state->task_count];
 	}
 	queue_if_needed(d, entry);
-	if (entry->checkpoint_retry == COPY_RETRY_QUEUED)
-		result_copies_queue_checkpoint(d, entry);
+	if (checkpoints_need_pin(d, entry))
+		result_copies_queue_checkpoint(d, entry, CHECKPOINT_LATER_TRY);
 	if (entry->has_checkpoint_holder)
 		schedule_audit(d);
 	if (!entry->has_inputs || job_index_parent_array(&d->jobs, entry))
@@ -234,10 +234,11 @@ void result_copies_job_committed(struct director *d, struct job_entry *entry)
 		queue_inputs(d, job.spec.exec_options.files.inputs.text);
 }
 
-void result_copies_queue_checkpoint(struct director *d, const struct job_entry *entry)
+void result_copies_queue_checkpoint(struct director *d, const struct job_entry *entry,
+				    uint32_t attempt)
 {
 	d->result_copies->requested_us = d->now_us;
-	push_checkpoint(&d->result_copies->fresh, entry, COPY_ORIGIN_REQUEST);
+	push_checkpoint(&d->result_copies->fresh, entry, attempt, COPY_ORIGIN_REQUEST);
 }
 
 void result_copies_move_interim(struct director *d, struct job_entry *entry)
@@ -425,8 +426,9 @@ static void begin_audit(struct director *d)
 
 		if (entry && file_need(d, entry, FILE_RESULTS).is_pinned)
 			push_job(&state->audit, entry->id, COPY_ORIGIN_AUDIT);
-		if (entry && checkpoints_await_room(d, entry))
-			push_checkpoint(&state->audit, entry, COPY_ORIGIN_AUDIT);
+		if (entry && checkpoints_is_held(d, entry))
+			push_checkpoint(&state->audit, entry, CHECKPOINT_LATER_TRY,
+					COPY_ORIGIN_AUDIT);
 	}
 	state->audit_us =
 		record_count + state->audit.count == 0
@@ -460,8 +462,7 @@ static void start_checkpoint_task(struct director *d, struct copy_item item)
 {
 	struct copy_task task;
 
-	if (!checkpoints_prepare_task(d, job_index_find(&d->jobs, item.job), &task) ||
-	    task.copy.attempt.number != item.attempt)
+	if (!checkpoints_prepare_task(d, job_index_find(&d->jobs, item.job), item.attempt, &task))
 		return;
 	struct copy_task *running = find_task(d->result_copies, task.copy.attempt);
 

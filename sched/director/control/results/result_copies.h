@@ -14,7 +14,6 @@ enum copy_retry {
 	COPY_RETRY_NONE,
 	COPY_RETRY_QUEUED,
 	COPY_RETRY_FAILED,
-	COPY_RETRY_POSTPONED, /* a job's only checkpoint has failed for a cause that may pass */
 };
 
 struct director;
@@ -31,8 +30,9 @@ bool result_copies_may_be_staged(const struct director *d, struct id job);
 void result_copies_sweep_soon(struct director *d);
 void result_copies_worker_attached(struct director *d);
 void result_copies_job_committed(struct director *d, struct job_entry *entry);
-/* Copy the checkpoint of the entry's current attempt, which has ended. */
-void result_copies_queue_checkpoint(struct director *d, const struct job_entry *entry);
+/* Copy the checkpoint of an attempt that has ended, or with CHECKPOINT_LATER_TRY the held one. */
+void result_copies_queue_checkpoint(struct director *d, const struct job_entry *entry,
+				    uint32_t attempt);
 /* Copy the interim results (result_sources.h). Repeat the call until their record is committed. */
 void result_copies_move_interim(struct director *d, struct job_entry *entry);
 void result_copies_apply(struct director *d, struct bytes record);

@@ -2,8 +2,8 @@
 #include "sched/director/control/results/result_moves.h"
 
 #include "sched/director/control/context.h"
-#include "sched/director/control/results/checkpoint_retry.h"
 #include "sched/director/control/results/checkpoints.h"
+#include "sched/director/control/results/result_copies.h"
 #include "sched/director/control/results/result_retention.h"
 #include "sched/director/control/role/failover.h"
 #include "sched/director/control/role/wall_clock.h"
@@ -113,12 +113,16 @@ static enum move_state move_checkpoint(struct director *d, const struct result_m
 	struct job_entry *entry = job_index_find(&d->jobs, move->attempt.job);
 	struct job job;
 
-	if (!entry || !checkpoints_await_room_for(d, entry, move->attempt))
+	if (!checkpoints_is_held_for(d, entry, move->attempt))
 		return MOVE_DONE;
-	if (txn_read_job(d, entry, &job) != OK ||
-	    (move->state == MOVE_PENDING && checkpoint_retry_once(d, entry) == COPY_RETRY_QUEUED))
+	if (txn_read_job(d, entry, &job) != OK)
 		return MOVE_PENDING;
-	checkpoint_retry_forget(d, entry); /* that of a request that overlapped */
+	if (move->state == MOVE_PENDING && entry->checkpoint_move != CHECKPOINT_MOVE_FAILED) {
+		entry->checkpoint_move = CHECKPOINT_MOVE_QUEUED;
+		result_copies_queue_checkpoint(d, entry, CHECKPOINT_LATER_TRY);
+		return MOVE_PENDING;
+	}
+	entry->checkpoint_move = CHECKPOINT_MOVE_NONE;
 	return job.checkpoint.outcome == CHECKPOINT_DISK_FAILED ? MOVE_DISK_FAILED : MOVE_NO_QUOTA;
 }
 
@@ -138,8 +142,8 @@ static void forget_retries(struct director *d)
 
 		if (entry && entry->copy_retry != COPY_RETRY_NONE)
 			job_index_find(&d->jobs, entry->id)->copy_retry = COPY_RETRY_NONE;
-		if (entry && entry->checkpoint_retry != COPY_RETRY_NONE)
-			checkpoint_retry_forget(d, job_index_find(&d->jobs, entry->id));
+		if (entry && entry->checkpoint_move == CHECKPOINT_MOVE_FAILED)
+			job_index_find(&d->jobs, entry->id)->checkpoint_move = CHECKPOINT_MOVE_NONE;
 	}
 }
 

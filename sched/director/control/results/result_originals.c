@@ -38,7 +38,7 @@ bool original_is_replaced(const struct director *d, const struct job_entry *entr
 
 	if (!entry->has_copy || !file_need(d, entry, FILE_RESULTS).is_pinned ||
 	    !result_copy_find(d->map, attempt, &copy) || !copy.needed ||
-	    checkpoints_await_room_for(d, entry, attempt))
+	    checkpoints_is_held_for(d, entry, attempt))
 		return false;
 	/* A copy on the node that is drained moves nothing. */
 	if (entry->has_moved_results && copy.state == COPY_SINGLE &&

@@ -9,8 +9,8 @@
 #include "core/base/text.h"
 #include "sched/api/results_reader.h"
 #include "sched/director/control/context.h"
-#include "sched/director/control/results/checkpoint_retry.h"
 #include "sched/director/control/results/checkpoints.h"
+#include "sched/director/control/results/result_copies.h"
 #include "sched/director/control/results/result_originals.h"
 #include "sched/director/control/results/result_quota.h"
 #include "sched/director/control/results/result_terms.h"
@@ -119,7 +119,7 @@ static enum result_state wanted_state(const struct director *d, const struct job
 	const bool awaits_copy =
 		entry->replicate && fate != RESULTS_ABSENT && !original_has_copy(d, attempt);
 
-	if (checkpoints_await_room_for(d, entry, attempt))
+	if (checkpoints_is_held_for(d, entry, attempt))
 		return RESULT_PROMISED;
 	if (fate == RESULTS_DELETED)
 		return RESULT_NONE;
@@ -167,21 +167,23 @@ static void promise_released_archives(struct director *d, const struct job_entry
 			original_keep(d, &sources[i]);
 }
 
-/* For a job that has not ended: whether the worker keeps the attempt only for a checkpoint that has
- * since been stored or given up. */
+/* Whether the worker keeps the attempt only for a checkpoint that has since been pinned, replaced or
+ * given up. */
 static bool is_needless_checkpoint(const struct director *d, const struct job_entry *entry,
 				   struct attempt attempt)
 {
 	struct job job;
 
-	if (!entry->has_checkpoint || checkpoints_await_room_for(d, entry, attempt) ||
+	if (!entry->has_checkpoint || checkpoints_is_held_for(d, entry, attempt) ||
 	    !job_entry_is_committed(entry) || txn_read_job(d, entry, &job) != OK)
 		return false;
 	const bool saved_no_results = attempt.number == job.attempt &&
 				      !job_state_is_assigned(job.state) && job.results.keep_s > 0 &&
 				      job.results.bytes == 0;
+	const bool is_replaced =
+		attempt.number < job.attempt && !result_sources_may_include(&job, attempt);
 
-	return job.spec.exec_options.files.download.len == 0 || saved_no_results;
+	return job.spec.exec_options.files.download.len == 0 || saved_no_results || is_replaced;
 }
 
 /* --- Files that could not be packed --- */
@@ -246,7 +248,7 @@ static enum result_state check_archive(struct director *d, const struct worker_e
 
 	if (!entry)
 		return RESULT_RELEASED;
-	if (check->is_unpacked && !checkpoints_await_room_for(d, entry, check->attempt))
+	if (check->is_unpacked && !checkpoints_is_held_for(d, entry, check->attempt))
 		return check_unpacked(d, entry, check);
 	if (!entry->ended)
 		return is_needless_checkpoint(d, entry, check->attempt) ? RESULT_RELEASED
@@ -267,7 +269,8 @@ static enum result_state check_archive(struct director *d, const struct worker_e
 		 * job ended. */
 		if (check->state != RESULT_RELEASED)
 			promise_released_archives(d, entry);
-		return RESULT_RELEASED;
+		return checkpoints_is_held_for(d, entry, check->attempt) ? check->state
+									 : RESULT_RELEASED;
 	}
 	if (fate != RESULTS_UNCLAIMED)
 		return wanted_state(d, entry, check->attempt, was_sent);
@@ -368,30 +371,38 @@ static void notify_source(struct director *d, const struct job_entry *entry,
 			    .count = 1, .items = {{.attempt = source->attempt, .state = state}}});
 }
 
+static void release_checkpoints(struct director *d, const struct job_entry *entry)
+{
+	struct past_attempt attempts[ATTEMPT_HISTORY_MAX];
+	struct job job;
+
+	if (!entry->has_checkpoint || txn_read_job(d, entry, &job) != OK)
+		return;
+	for (uint32_t i = attempt_history_list(job.history, attempts); i-- > 0;) {
+		const struct worker_entry *worker =
+			worker_table_find(&d->workers, attempts[i].worker);
+		const struct result_check release = {
+			.attempt = {.job = job.id, .number = attempts[i].number},
+			.state = RESULT_RELEASED};
+
+		if (worker && worker_entry_is_accepted(worker) &&
+		    is_needless_checkpoint(d, entry, release.attempt))
+			send_states(d, worker,
+				    &(struct result_checks){.count = 1, .items = {release}});
+	}
+}
+
 static void notify_job(struct director *d, const struct job_entry *entry)
 {
 	struct result_source sources[STEPS_MAX];
 	struct job job;
 
+	if (entry->had_checkpoint_holder)
+		release_checkpoints(d, entry);
 	if (!entry->ended || txn_read_job(d, entry, &job) != OK)
 		return;
 	for (uint32_t i = result_sources_list(&job, sources); i-- > 0;)
 		notify_source(d, entry, &sources[i]);
-}
-
-static void notify_last_worker(struct director *d, const struct job_entry *entry)
-{
-	const struct attempt attempt = job_entry_attempt(entry);
-	struct past_attempt last;
-	struct job job;
-
-	if (!is_needless_checkpoint(d, entry, attempt) || txn_read_job(d, entry, &job) != OK ||
-	    !attempt_history_find(job.history, attempt.number, &last))
-		return;
-	const struct worker_entry *worker = worker_table_find(&d->workers, last.worker);
-
-	if (worker && worker_entry_is_accepted(worker))
-		send_states(d, worker, &(struct result_checks){.check_again = CHECK_PROMISED});
 }
 
 static void notify_all_workers(struct director *d, enum check_scope scope)
@@ -414,9 +425,7 @@ void result_retention_notify(struct director *d, struct id job)
 
 	if (array || entry->has_copy || entry->replicate)
 		result_copies_sweep_soon(d);
-	if (!array && !entry->ended) {
-		notify_last_worker(d, entry);
-	} else if (!array) {
+	if (!array) {
 		notify_job(d, entry);
 	} else if (results_element_count(array) > NOTIFIED_ELEMENTS_MAX) {
 		notify_all_workers(d, entry->results_fate == RESULTS_DELETED ? CHECK_STORED
@@ -450,6 +459,8 @@ void result_retention_job_committed(struct director *d, const struct job_entry *
 	struct result_retention_state *state = d->result_retention;
 
 	promise_released_archives(d, entry);
+	if (entry->had_checkpoint_holder)
+		notify_job(d, entry);
 	if (!entry->has_inputs || !entry->ended || job_index_parent_array(&d->jobs, entry))
 		return;
 	GROW(state->dependents, state->capacity, state->count + 1, 16);
@@ -605,12 +616,12 @@ static void result_retention_fini(struct director *d)
 bool result_retention_needs_record(const struct director *d, const struct job_entry *entry)
 {
 	return file_need(d, entry, FILE_RESULTS).for_owner ||
-	       file_is_needed(d, entry, FILE_UNPACKED) || checkpoint_retry_is_needed(d, entry);
+	       file_is_needed(d, entry, FILE_UNPACKED) || checkpoints_retain_job(d, entry);
 }
 
 bool result_retention_uses_quota(const struct director *d, const struct job_entry *entry)
 {
-	if (checkpoints_await_room(d, entry))
+	if (checkpoints_is_held(d, entry))
 		return true;
 	if (results_fate(d, entry) == RESULTS_ABSENT)
 		return false;

@@ -56,14 +56,17 @@ static void backup_fini(struct director *d)
 static void list_files(void *context, struct bytes key, struct bytes record)
 {
 	struct backup_session *session = context;
-	struct job_files files;
 
-	if (session->expected.with_files)
+	if (session->expected.with_files) {
 		backup_list_add_row(session->director, key, record, session->expected.lists_all,
 				    &session->files);
-	else if (!session->needs_files)
-		session->needs_files = references_to_restore(key, record, &files) == NEED_ACTIVE &&
-				       references_any(&files);
+		return;
+	}
+	const struct record_references references = references_to_restore(key, record);
+
+	for (uint32_t i = 0; i < REFERENCE_COUNT; i++)
+		if (reference_is_pinned(&references.items[i]))
+			session->needs_files = true;
 }
 
 bool backup_begin(struct director *d, const struct backup_request *request,

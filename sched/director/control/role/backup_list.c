@@ -21,14 +21,6 @@ static void add_line(struct buffer *list, enum backup_place place, const struct 
 		backup_line_append(&line, list);
 }
 
-static void add_files(struct buffer *list, enum backup_place place, const struct job_files *files,
-		      const char *needed_by)
-{
-	add_line(list, place, &files->upload, needed_by);
-	add_line(list, place, &files->input, needed_by);
-	add_line(list, place, &files->checkpoint.blob, needed_by);
-}
-
 /* Pinned copies have rows of their own. */
 static void add_unpinned_results(const struct director *d, const struct job *job,
 				 struct buffer *list)
@@ -49,39 +41,48 @@ static void add_unpinned_results(const struct director *d, const struct job *job
 	}
 }
 
-static void add_unpinned_files(const struct director *d, struct bytes record, struct buffer *list)
+/* A retry continues from the checkpoint, and needs the job's upload for that. */
+static void add_unpinned_checkpoint(const struct job *job,
+				    const struct record_references *references, struct buffer *list)
 {
-	struct job job;
-
-	if (job_decode(record, &job) != OK)
-		return;
-	const struct job_entry *entry = job_index_find(&d->jobs, job.id);
+	const bool is_on_worker = job->checkpoint.copy != CHECKPOINT_COPY_SPARE &&
+				  !id_is_none(checkpoint_holder(job));
 	char needed_by[64];
 
-	if (!entry)
-		return;
-	if (job.spec.exec_options.files.download.len > 0 && file_is_needed(d, entry, FILE_RESULTS))
-		add_unpinned_results(d, &job, list);
-	if (entry->has_checkpoint_holder && file_is_needed(d, entry, FILE_CHECKPOINT)) {
-		snprintf(needed_by, sizeof(needed_by), "the checkpoint of job %.8s",
-			 id_text(job.id).s);
-		add_line(list, BACKUP_ON_WORKER, &job.checkpoint.blob, needed_by);
+	for (uint32_t i = 0; i < REFERENCE_COUNT; i++) {
+		const struct file_reference *reference = &references->items[i];
+
+		if (reference->need != NEED_RETRY ||
+		    (i == REFERENCE_SPARE_CHECKPOINT && is_on_worker))
+			continue;
+		snprintf(needed_by, sizeof(needed_by), "the %s of job %.8s",
+			 i < REFERENCE_CHECKPOINT ? "upload" : "checkpoint", id_text(job->id).s);
+		add_line(list, BACKUP_SPARE, &reference->id, needed_by);
 	}
+	snprintf(needed_by, sizeof(needed_by), "the checkpoint of job %.8s", id_text(job->id).s);
+	if (is_on_worker)
+		add_line(list, BACKUP_ON_WORKER, &job->checkpoint.blob, needed_by);
 }
 
 void backup_list_add_row(const struct director *d, struct bytes key, struct bytes record,
 			 bool lists_all, struct buffer *list)
 {
-	struct job_files files;
+	const struct record_references references = references_to_restore(key, record);
 	struct bytes name;
-	const enum blob_need need = references_to_restore(key, record, &files);
+	struct job job;
 
-	if (need == NEED_ACTIVE && references_any(&files))
-		add_files(list, BACKUP_PINNED, &files, references_holder_text(key).s);
-	if (!lists_all || state_key_kind(key, &name) != STATE_JOB)
+	for (uint32_t i = 0; i < REFERENCE_COUNT; i++)
+		if (reference_is_pinned(&references.items[i]))
+			add_line(list, BACKUP_PINNED, &references.items[i].id,
+				 references_holder_text(key).s);
+	if (!lists_all || state_key_kind(key, &name) != STATE_JOB || job_decode(record, &job) != OK)
 		return;
-	/* A retry continues from the checkpoint, and needs the job's upload for that. */
-	if (need == NEED_RETRY && files.checkpoint.blob.size > 0)
-		add_files(list, BACKUP_SPARE, &files, references_holder_text(key).s);
-	add_unpinned_files(d, record, list);
+	const struct job_entry *entry = job_index_find(&d->jobs, job.id);
+
+	if (!entry)
+		return;
+	if (job.spec.exec_options.files.download.len > 0 && file_is_needed(d, entry, FILE_RESULTS))
+		add_unpinned_results(d, &job, list);
+	if (job.checkpoint.checked_attempt > 0 && file_is_needed(d, entry, FILE_CHECKPOINT))
+		add_unpinned_checkpoint(&job, &references, list);
 }

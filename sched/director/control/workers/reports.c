@@ -73,7 +73,7 @@ static void acknowledge(struct director *d, const struct peer *peer, struct atte
 	struct report_ack ack = {.fence = d->fence,
 				 .attempt = attempt,
 				 .release_workdir = release_workdir,
-				 .keep_checkpoint = checkpoints_is_unstored(d, attempt),
+				 .keep_checkpoint = checkpoints_is_to_keep(d, attempt),
 				 .is_job_cancelled = attempt.step == STEP_OF_QUESTION &&
 						     is_cancelled(d, attempt.job),
 				 .may_need_checkpoint = checkpoints_may_be_evicted(d, attempt)};
@@ -265,7 +265,7 @@ static void handle_current_attempt(struct director *d, struct job_entry *entry,
 		slot_limits_observe_shortage(d, entry);
 	if (checkpoints_delay_report(d, entry, report)) {
 		entry->save_failure = report->save_failure & 3u;
-		result_copies_queue_checkpoint(d, entry);
+		result_copies_queue_checkpoint(d, entry, entry->attempt);
 		job_index_vacate(&d->jobs, entry);
 		start_preassigned(d, worker);
 		return;

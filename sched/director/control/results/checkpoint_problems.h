@@ -1,8 +1,0 @@
-/* Lists, for each owner, the jobs that wait because their only checkpoint could not be stored. */
-#pragma once
-
-#include "sched/api/problem.h"
-
-struct director;
-
-void checkpoint_problems_list(const struct director *d, struct problem_list *list);
