@@ -6,7 +6,6 @@
 #include "sched/director/control/results/result_copies.h"
 #include "sched/director/control/results/result_retention.h"
 #include "sched/director/control/role/failover.h"
-#include "sched/director/control/role/wall_clock.h"
 #include "sched/director/control/txn.h"
 #include "sched/job/records/result_sources.h"
 #include "sched/proto/results/result_moves.h"
@@ -99,7 +98,7 @@ static enum move_state move_results(struct director *d, const struct result_move
 		return move_interim(d, entry, move);
 	if (!needs_copy(d, entry))
 		return MOVE_DONE;
-	if (wall_clock_expiry_us(d) < job.results_kept_until_us)
+	if (job.results_kept_until_us > 0)
 		return current_state(d, entry, move);
 	if (txn_has_capacity(d) && failover_may_commit(d)) {
 		job.results_kept_until_us = d->wall_us + (move->keep_s + UINT64_C(1)) * 1000000;
