@@ -122,6 +122,9 @@ struct results_request {
 	 * confirmed what it can of the elements that ended so far, and awaits the end with this
 	 * number, counted from 1. */
 	uint32_t awaited_end;
+	/* With `awaited_end`, the same for the elements' output; the array waits if the owner falls
+	 * behind. 0 if the owner takes no output, or has stopped. */
+	uint32_t awaited_output;
 };
 
 /* As `awaited_end`: the owner has stopped gathering. */

@@ -8,6 +8,7 @@
 #include "core/base/minmax.h"
 #include "sched/director/control/access/access_records.h"
 #include "sched/director/control/access/key_rotation.h"
+#include "sched/director/control/arrays/array_readers.h"
 #include "sched/director/control/arrays/arrays.h"
 #include "sched/director/control/arrays/line_records.h"
 #include "sched/director/control/context.h"
@@ -181,6 +182,7 @@ static const struct row {
 	{&pinned_jobs_module, TURN_SCHEDULING, NO_RANK},
 	{&dependencies_module, TURN_SCHEDULING, NO_RANK},
 	{&inputs_module, TURN_SCHEDULING, NO_RANK},
+	{&array_readers_module, TURN_SCHEDULING, 5},
 	{&arrays_module, TURN_SCHEDULING, NO_RANK},
 	{&calendar_runner_module, TURN_SCHEDULING, 270},
 	{&windows_module, TURN_SCHEDULING, 50},

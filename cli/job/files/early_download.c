@@ -176,7 +176,7 @@ static int stage_batch(struct early_download *e, const uint32_t *indexes, uint32
 static void give_up(struct early_download *e)
 {
 	if (e->errnum == EWOULDBLOCK) {
-		e->rounds->confirms = false;
+		e->rounds->confirms = e->rounds->takes_output = false;
 		return;
 	}
 	fail(EXIT_OK,

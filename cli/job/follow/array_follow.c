@@ -140,11 +140,24 @@ static int visit_ended(struct array_follower *f)
 	return f->output.is_closed ? EXIT_OK : visit_out_of_turn(f);
 }
 
+/* Output for which there was no room has to wait for the head, and so does the array. But the array must
+ * go on if the head itself has yet to start. */
+static bool has_output_left_behind(const struct array_follower *f)
+{
+	const uint32_t head = f->ordered.head;
+
+	if (f->output.refused_end <= head || head == f->unavailable_head)
+		return false;
+	return f->rounds.counts.running > 0 || element_rounds_has_ended(&f->rounds, head);
+}
+
 /* After element_rounds_begin(). */
 static int finish_round(struct array_follower *f)
 {
 	int code = f->output.ordered || f->download ? visit_ended(f) : EXIT_OK;
 
+	if (code == EXIT_OK && !has_output_left_behind(f))
+		element_rounds_mark_output_taken(&f->rounds);
 	if (code == EXIT_OK && f->download && !f->output.is_closed) {
 		code = early_download_run(f->download);
 		if (f->download->count == 0)
@@ -296,6 +309,7 @@ static int take_all_output(struct array_follower *f)
 	const struct follow_options *options = f->output.options;
 	uint32_t unused;
 
+	element_rounds_start_taking_output(&f->rounds);
 	array_reading_begin(c, options->job);
 	int code = follow_while_running(f);
 
@@ -335,9 +349,7 @@ static int follow_to_end(struct array_follower *f, struct follow_result *out)
 	struct follow_options parent = *f->output.options;
 	int code = follow_elements(f);
 
-	/* After an interrupt, the array waits for the command that continues. */
-	if (code != EXIT_INTERRUPTED)
-		element_rounds_stop_confirming(&f->rounds);
+	element_rounds_leave(&f->rounds);
 	if (code != EXIT_OK || f->output.is_closed) {
 		*out = (struct follow_result){.stdout_closed = f->output.is_closed};
 		return code;

@@ -16,6 +16,7 @@ struct batch_element {
 	struct buffer status_body; /* empty if it has left the history */
 	struct job_status status;
 	struct output_prefetch prefetch;
+	bool is_refused; /* there is no room for its output */
 };
 
 struct batch {
@@ -59,6 +60,11 @@ static void add_result(struct array_output *a, const struct follow_result *resul
 	a->is_cut = a->is_cut || result->output_cut;
 }
 
+static void note_refusal(struct array_output *a, uint32_t position)
+{
+	a->refused_end = (uint32_t)max_u64(a->refused_end, position + 1);
+}
+
 static int follow_labelled(struct array_output *a, struct client *c, struct follow_options *options,
 			   uint32_t position)
 {
@@ -90,6 +96,8 @@ static int follow_in_turn(struct array_output *a, struct client *c, struct follo
 
 	element_writer_close(&writer, code == EXIT_OK);
 	a->is_closed = a->ordered->printer.closed;
+	if (writer.has_failed)
+		note_refusal(a, position);
 	if (code == EXIT_OK && !writer.has_failed)
 		add_result(a, &result);
 	return code;
@@ -200,7 +208,8 @@ static bool is_ready(const struct array_output *a, const struct batch_element *e
 
 static bool is_wanted(const struct array_output *a, const struct batch_element *element)
 {
-	return element->position != a->followed_position && !is_taken(a, element->position);
+	return element->position != a->followed_position && !is_taken(a, element->position) &&
+	       !element->is_refused;
 }
 
 /* For the first `count` elements. follow_job() gets the status that the batch has read. */
@@ -252,13 +261,39 @@ static int take_element(struct array_output *a, const struct batch_element *elem
 	return code == EXIT_ERROR ? count_if_forgotten(a, element->position) : code;
 }
 
+/* Output that will not fit is better left unread. That of the head, and of those that follow it without a
+ * break, needs no room. */
+static void refuse_what_does_not_fit(struct batch *batch)
+{
+	struct array_output *a = batch->a;
+	uint32_t head = a->ordered->head;
+	uint64_t total = 0;
+
+	for (struct batch_element *e = batch->elements; e < batch->elements + batch->count; e++) {
+		if (!has_ended(e) || !is_wanted(a, e))
+			continue;
+		const uint64_t size = e->status.out_size + e->status.err_size;
+
+		if (e->position == head) {
+			head++;
+		} else if (size == 0 || ordered_output_has_room(a->ordered, total + size)) {
+			total += size;
+		} else {
+			e->is_refused = true;
+			note_refusal(a, e->position);
+		}
+	}
+}
+
 int array_output_take_ended(struct array_output *a, const uint32_t *positions, uint32_t count)
 {
 	AUTO_BATCH batch;
 	int code = batch_open(&batch, a, positions, count);
 
-	if (code == EXIT_OK && a->ordered)
+	if (code == EXIT_OK && a->ordered) {
+		refuse_what_does_not_fit(&batch);
 		prefetch_output(&batch, count);
+	}
 	for (uint32_t i = 0; i < count && code == EXIT_OK && !a->is_closed; i++) {
 		const struct batch_element *element = &batch.elements[i];
 

@@ -18,6 +18,7 @@ struct array_output {
 	uint32_t incomplete_count; /* of elements */
 	bool is_lost, is_cut;      /* as in struct follow_result */
 	bool is_closed;
+	uint32_t refused_end; /* there was room for every element from this position on */
 };
 
 struct array_output array_output_of(struct element_rounds *rounds,

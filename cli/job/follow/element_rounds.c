@@ -14,6 +14,7 @@
 #include "sched/api/jobs.h"
 
 #define REQUEST_TIMEOUT_MS 10000
+#define LEAVE_TIMEOUT_MS   1000
 #define PAUSE_MIN_MS       25u
 #define PAUSE_MAX_MS       400u
 
@@ -38,23 +39,31 @@ int element_rounds_run_pipeline(const struct element_rounds *r, struct pipeline 
 	return code;
 }
 
-/* --- Confirming --- */
+/* --- Telling the director --- */
 
-static struct bytes encode_announcement(const struct element_rounds *r, uint32_t awaited_end)
+static struct bytes encode_announcement(const struct element_rounds *r)
 {
-	struct results_request request = {.confirms = true, .awaited_end = awaited_end};
+	const uint32_t awaited_end = r->confirms ? r->handled_count + 1 : AWAITED_END_NONE;
+	struct results_request request = {.confirms = true,
+					  .awaited_end = awaited_end,
+					  .awaited_output =
+						  r->takes_output ? r->taken_count + 1 : 0};
 
 	id_format(r->job.job, request.prefix);
 	return ARGUMENTS(results_request_encode, &request);
+}
+
+static void send_announcement(const struct element_rounds *r)
+{
+	(void)client_send(r->c, RPC_JOB_RESULTS, id_none, encode_announcement(r));
 }
 
 /* Every round and batch repeats this, because it expires and a new director does not know it. So
  * nothing waits for the response. */
 static void announce(const struct element_rounds *r)
 {
-	if (r->confirms)
-		(void)client_send(r->c, RPC_JOB_RESULTS, id_none,
-				  encode_announcement(r, r->handled_count + 1));
+	if (r->confirms || r->takes_output)
+		send_announcement(r);
 }
 
 void element_rounds_start_confirming(struct element_rounds *r)
@@ -70,11 +79,42 @@ void element_rounds_mark_handled(struct element_rounds *r)
 
 void element_rounds_stop_confirming(struct element_rounds *r)
 {
-	if (!r->confirms)
-		return;
 	r->confirms = false;
-	if (client_send(r->c, RPC_JOB_RESULTS, id_none, encode_announcement(r, AWAITED_END_NONE)))
-		(void)client_flush(r->c);
+	send_announcement(r);
+}
+
+void element_rounds_start_taking_output(struct element_rounds *r)
+{
+	r->takes_output = true;
+	announce(r);
+}
+
+void element_rounds_mark_output_taken(struct element_rounds *r)
+{
+	r->taken_count = r->counts.ended;
+}
+
+/* The command may be about to exit, so this waits for the response if the array could wait for it. */
+void element_rounds_leave(struct element_rounds *r)
+{
+	struct client *c = r->c;
+	volatile sig_atomic_t *const interrupted = c->interrupted;
+	char error[sizeof(c->error)];
+
+	if (!r->confirms && !r->takes_output)
+		return;
+	r->confirms = r->confirms && client_is_interrupted(c);
+	r->takes_output = false;
+	memcpy(error, c->error, sizeof(error));
+	c->interrupted = NULL;
+	if (r->counts.has_ended)
+		send_announcement(r);
+	else
+		(void)!client_try(c, RPC_JOB_RESULTS, id_none, encode_announcement(r),
+				  LEAVE_TIMEOUT_MS, NULL);
+	c->interrupted = interrupted;
+	memcpy(c->error, error, sizeof(error));
+	r->confirms = false;
 }
 
 struct confirmations {
@@ -167,6 +207,7 @@ static struct element_counts decode_counts(const struct element_rounds *r)
 	counts.started = next <= range->last
 				 ? job_array_position(range, next)
 				 : job_array_count(range) - number_of(r, JOB_COLUMN_ARRAY_WAITING);
+	counts.running = number_of(r, JOB_COLUMN_ARRAY_RUNNING);
 	counts.ended =
 		number_of(r, JOB_COLUMN_ARRAY_SUCCEEDED) + number_of(r, JOB_COLUMN_ARRAY_FAILED);
 	return counts;
@@ -196,7 +237,7 @@ void element_rounds_mark_ended(struct element_rounds *r, uint32_t position)
 static void forget_ends(struct element_rounds *r)
 {
 	memset(r->ended_bits, 0, r->ended_bits_size);
-	r->ended_count = r->first_open = r->handled_count = 0;
+	r->ended_count = r->first_open = r->handled_count = r->taken_count = 0;
 }
 
 int element_rounds_begin(struct element_rounds *r)

@@ -20,7 +20,7 @@
 struct element_counts {
 	bool has_ended;   /* the whole job */
 	uint32_t started; /* the first so many elements have started, or never will */
-	uint32_t ended;
+	uint32_t running, ended;
 };
 
 struct element_rounds {
@@ -36,7 +36,8 @@ struct element_rounds {
 	uint32_t first_open;    /* all before it have ended */
 	uint32_t next_position; /* in this round */
 	uint32_t pause_ms;
-	bool confirms;
+	bool confirms, takes_output;
+	uint32_t taken_count;   /* of so many ended elements, the output has been taken */
 	uint32_t handled_count; /* so many ended elements have been confirmed, or cannot be */
 };
 
@@ -62,16 +63,21 @@ void element_rounds_wait(const struct element_rounds *r, uint32_t pause_ms);
 /* Waits for a director as the rounds do. */
 MUST_USE int element_rounds_run_pipeline(const struct element_rounds *r, struct pipeline pipeline);
 
-/* --- Confirming results while the array runs --- */
+/* --- Telling the director how far the caller has come. Every round repeats it. --- */
 
-/* From now on the director knows how far the caller has come. If the array's results fill the quota,
- * it then waits for the caller instead of failing. */
+/* From now on, an array whose results fill the quota waits for the caller instead of failing. */
 void element_rounds_start_confirming(struct element_rounds *r);
 /* Only for files that are synced to disk. */
 MUST_USE int element_rounds_confirm(const struct element_rounds *r,
 				    const struct element_receipt *receipts, uint32_t count);
 /* After a round: every element that it has counted is confirmed, or cannot be. */
 void element_rounds_mark_handled(struct element_rounds *r);
-/* Without this call, the array waits for an hour for a command that continues. Keeps the client's
- * error. */
+/* Without this call, the array waits for an hour for a command that continues. */
 void element_rounds_stop_confirming(struct element_rounds *r);
+
+/* From now on, the array waits if its output arrives faster than the caller takes it. */
+void element_rounds_start_taking_output(struct element_rounds *r);
+/* After a round: the output of every element that it has counted has been taken. */
+void element_rounds_mark_output_taken(struct element_rounds *r);
+/* Stops taking output, and confirming too unless the user has interrupted. Keeps the client's error. */
+void element_rounds_leave(struct element_rounds *r);

@@ -163,19 +163,19 @@ static int create_file(void)
 }
 
 /* The file takes at most half of the room that there would be without it. */
-static bool has_room(struct ordered_output *o, size_t len)
+bool ordered_output_has_room(struct ordered_output *o, uint64_t size)
 {
 	if (o->fd < 0)
 		o->fd = create_file();
 	return o->fd >= 0 && o->count - o->first < SEGMENTS_MAX &&
-	       spare_room_exists(o->fd, o->file_size + len, o->held_size + 2 * len);
+	       spare_room_exists(o->fd, o->file_size + size, o->held_size + 2 * size);
 }
 
 static bool keep(struct ordered_output *o, uint32_t position, uint32_t stream, struct bytes data)
 {
 	struct output_segment *last = find_last(o, position);
 
-	if (!has_room(o, data.len) ||
+	if (!ordered_output_has_room(o, data.len) ||
 	    pwrite(o->fd, data.data, data.len, (off_t)o->file_size) != (ssize_t)data.len)
 		return false;
 	if (last && last->stream == stream && last->offset + last->size == o->file_size)

@@ -46,6 +46,8 @@ void ordered_output_fini(struct ordered_output *o);
 
 /* Whether all of that element's output has arrived. */
 bool ordered_output_has(const struct ordered_output *o, uint32_t position);
+/* Whether the file could take this much more. */
+bool ordered_output_has_room(struct ordered_output *o, uint64_t size);
 /* No more will arrive for the elements before this one. */
 void ordered_output_skip_to(struct ordered_output *o, uint32_t position);
 

@@ -537,23 +537,24 @@ static int follow_to_end(struct gatherer *g)
 	struct element_rounds *rounds = &g->rounds;
 	int code = begin_round(g);
 
-	if (code == EXIT_OK && g->job.is_array && !rounds->counts.has_ended &&
-	    job_detail_cell(&rounds->detail, JOB_COLUMN_DOWNLOAD).text.len > 0)
-		element_rounds_start_confirming(rounds);
+	if (code == EXIT_OK && g->job.is_array && !rounds->counts.has_ended) {
+		if (job_detail_cell(&rounds->detail, JOB_COLUMN_DOWNLOAD).text.len > 0)
+			element_rounds_start_confirming(rounds);
+		element_rounds_start_taking_output(rounds);
+	}
 	while (code == EXIT_OK && !rounds->counts.has_ended) {
 		code = confirm_saved(g);
 		if (code == EXIT_OK)
 			code = run_round(g);
 		if (code != EXIT_OK)
 			break;
+		element_rounds_mark_output_taken(rounds);
 		if (!g->needs_save && !g->has_saved_unconfirmed)
 			element_rounds_mark_handled(rounds);
 		element_rounds_wait(rounds, element_rounds_next_pause_ms(rounds));
 		code = begin_round(g);
 	}
-	/* After an interrupt, the array waits for the command that continues. */
-	if (code != EXIT_INTERRUPTED)
-		element_rounds_stop_confirming(rounds);
+	element_rounds_leave(rounds);
 	return code;
 }
 

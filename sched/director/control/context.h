@@ -54,6 +54,7 @@ struct director {
 	struct accounting_state *accounting;
 	struct admission_state *admission;
 	struct announce_state *announce;
+	struct array_readers_state *array_readers;
 	struct assign_state *assign;
 	struct backup_state *backup;
 	struct calendar_runner_state *calendar_runner;

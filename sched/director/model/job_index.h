@@ -14,7 +14,8 @@
  *     unless it has vacated them.
  *  5. In a parallel block each step has its own entry, chained to the job's. Then 3 and 4 apply to
  *     the step entries instead of the job's, and they share its pending_token.
- *  6. An array is in the fair queue while it has an element left to start (array_index.h).
+ *  6. An array is in the fair queue while it has an element left to start (array_index.h), and
+ *     does not await its reader.
  *  7. A retry that waits for another worker is in a flow whose class has a failed_worker. It is in
  *     retry_timers exactly while it is in the fair queue. */
 #pragma once
@@ -115,6 +116,7 @@ struct job_entry {
 	bool counts_as_queued : 1;      /* in its owner's `queued` */
 	bool is_unreadable : 1;         /* the map has a later record, which job_decode() rejects */
 	bool stages_task_end : 1;       /* see job_index_stage_task_end() */
+	bool awaits_reader : 1;         /* of an array; see control/arrays/array_readers.h */
 	uint8_t port_shift;
 	uint8_t wait_doublings; /* for retry_waits.c */
 	uint32_t array_slot;    /* in the array index, for arrays and elements; otherwise 0 */

@@ -132,7 +132,7 @@ static bool is_placeable(const struct job_index *index, const struct job_entry *
 
 	if (entry->state != JOB_QUEUED || job_index_in_stopped_array(index, entry))
 		return false;
-	return !array || array_state_count_startable(array) > 0;
+	return !array || (array_state_count_startable(array) > 0 && !entry->awaits_reader);
 }
 
 bool job_index_may_start(const struct job_index *index, const struct job_entry *entry)

@@ -1,6 +1,7 @@
 /* Tells a client where to read a job's result files, and lets it confirm or delete them. */
 #include "sched/api/files.h"
 #include "sched/director/control/access/authorize.h"
+#include "sched/director/control/arrays/array_readers.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/job_lookup.h"
 #include "sched/director/control/reply.h"
@@ -110,14 +111,18 @@ static void send_page(struct director *d, const struct job *job, const struct re
 	reply_body(reply, ENCODE_BODY(d, results_page_encode, &page), d->outbox);
 }
 
-static void note_gathering(struct director *d, const struct job_view *view, uint32_t awaited_end,
-			   const struct reply_target *reply)
+static void note_gathering(struct director *d, const struct job_view *view,
+			   const struct results_request *args, const struct reply_target *reply)
 {
 	if (job_is_array(&view->job) && is_owner(d, &view->job, reply)) {
 		struct array_state *array = job_index_as_array(&d->jobs, view->entry);
 
-		array->awaited_end = awaited_end;
+		array->awaited_end = args->awaited_end;
 		array->awaited_us = d->now_us;
+		if (args->awaited_output != 0)
+			array_readers_note_position(d, array, args->awaited_output - 1);
+		else
+			array_readers_remove(d, array);
 	}
 	reply_ok(reply, d->outbox);
 }
@@ -134,7 +139,7 @@ void rpc_handle_job_results(struct director *d, const struct rpc_request *reques
 	    !authorize_own_job(d, &view.job, reply))
 		return;
 	if (args.awaited_end != 0)
-		note_gathering(d, &view, args.awaited_end, reply);
+		note_gathering(d, &view, &args, reply);
 	else if (view.job.state == JOB_STOPPED)
 		reply_conflict(d, reply, ERROR_STOPPED);
 	else if (!job_state_is_ended(view.job.state) && job_is_array(&view.job))

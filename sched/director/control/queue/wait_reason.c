@@ -161,6 +161,11 @@ static enum wait_cause array_reason(const struct array_state *array, char out[RE
 
 	if (array_state_count_remaining(array) == 0)
 		return WAIT_CAUSE_NONE;
+	if (array->entry->awaits_reader) {
+		snprintf(out, REASON_TEXT_MAX,
+			 "waits for the command that follows the array to take its output");
+		return WAIT_CAUSE_OTHER;
+	}
 	if (array_state_count_startable(array) > 0) {
 		if (parallel_max == 0 || array->active.count < parallel_max)
 			return WAIT_CAUSE_NONE;
