@@ -375,6 +375,8 @@
 /* Acknowledged attempts whose output a worker keeps, matching HISTORY_MAX. The oldest is
  * deleted. */
 #define RETAINED_OUTPUTS_MAX 10000u
+/* Successes whose output does not fit their record count apart, since a large array outlasts those. */
+#define LARGE_OUTPUTS_MAX 100000u
 /* Shared work directories with no running step, to bound disk use. The longest idle is deleted. */
 #define IDLE_WORKDIRS_MAX 200u
 /* Output requests on one worker. A follower has one, or five while it catches up, so this serves at

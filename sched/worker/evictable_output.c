@@ -34,22 +34,41 @@ struct owner_output *evictable_outputs_of(struct evictable_outputs *outputs, uin
 	return &outputs->owners[i];
 }
 
-static uint64_t measure_queue(const struct retained_outputs *queue, enum output_measure measure)
+static bool is_measured(enum output_class output_class, enum output_measure measure)
 {
+	return measure == OUTPUT_BY_BYTES ||
+	       (output_class == OUTPUT_LARGE) == (measure == OUTPUT_BY_LARGE_COUNT);
+}
+
+static uint64_t measure_class(const struct owner_output *owner, enum output_class output_class,
+			      enum output_measure measure)
+{
+	const struct retained_outputs *queue = &owner->queues[output_class];
+
+	if (!is_measured(output_class, measure))
+		return 0;
 	return measure == OUTPUT_BY_BYTES ? queue->bytes : retained_outputs_count(queue);
 }
 
 static uint64_t measure_owner(const struct owner_output *owner, enum output_measure measure)
 {
-	return measure_queue(&owner->queues[OUTPUT_PLAIN], measure) +
-	       measure_queue(&owner->queues[OUTPUT_PREFERRED], measure);
+	uint64_t sum = 0;
+
+	for (enum output_class i = 0; i < OUTPUT_CLASS_COUNT; i++)
+		sum += measure_class(owner, i, measure);
+	return sum;
+}
+
+static uint32_t *count_of(struct evictable_outputs *outputs, enum output_class output_class)
+{
+	return output_class == OUTPUT_LARGE ? &outputs->large_count : &outputs->count;
 }
 
 static void forget_if_empty(struct evictable_outputs *outputs, struct owner_output *owner)
 {
 	const uint32_t index = (uint32_t)(owner - outputs->owners);
 
-	if (measure_owner(owner, OUTPUT_BY_COUNT) > 0)
+	if (measure_owner(owner, OUTPUT_BY_COUNT) + measure_owner(owner, OUTPUT_BY_LARGE_COUNT) > 0)
 		return;
 	owner_output_fini(owner);
 	REMOVE_AT(outputs->owners, outputs->owner_count, index);
@@ -68,7 +87,7 @@ void evictable_outputs_add(struct evictable_outputs *outputs, enum output_class 
 	struct owner_output *owner = evictable_outputs_of(outputs, output->owner);
 
 	retained_outputs_add(&owner->queues[output_class], &copy);
-	outputs->count++;
+	*count_of(outputs, output_class) += 1;
 	outputs->bytes += copy.bytes;
 }
 
@@ -81,7 +100,7 @@ struct retained_output evictable_outputs_take(struct evictable_outputs *outputs,
 	const struct retained_output taken =
 		retained_outputs_take(&owner->queues[output->output_class], output);
 
-	outputs->count--;
+	*count_of(outputs, (enum output_class)taken.output_class) -= 1;
 	outputs->bytes -= taken.bytes;
 	forget_if_empty(outputs, owner);
 	return taken;
@@ -184,16 +203,27 @@ struct owner_output *evictable_outputs_heaviest(const struct evictable_outputs *
 	return heaviest;
 }
 
-/* Plain successes go first, but keep a tenth, so that a client can still read the latest. */
+static const struct retained_output *oldest_of_class(const struct owner_output *owner,
+						     enum output_class output_class,
+						     enum output_measure measure)
+{
+	return is_measured(output_class, measure)
+		       ? retained_outputs_oldest(&owner->queues[output_class])
+		       : NULL;
+}
+
+/* Successes go first, but keep a tenth, so that a client can still read the latest. */
 static const struct retained_output *owner_output_next(const struct owner_output *owner,
 						       enum output_measure measure)
 {
-	const struct retained_outputs *plain = &owner->queues[OUTPUT_PLAIN];
+	const uint64_t all = measure_owner(owner, measure);
+	const struct retained_output *success =
+		older_of(oldest_of_class(owner, OUTPUT_PLAIN, measure),
+			 oldest_of_class(owner, OUTPUT_LARGE, measure));
 
-	if (measure_queue(plain, measure) > measure_owner(owner, measure) / 10)
-		return retained_outputs_oldest(plain);
-	return older_of(retained_outputs_oldest(plain),
-			retained_outputs_oldest(&owner->queues[OUTPUT_PREFERRED]));
+	if (all - measure_class(owner, OUTPUT_PREFERRED, measure) > all / 10)
+		return success;
+	return older_of(success, oldest_of_class(owner, OUTPUT_PREFERRED, measure));
 }
 
 const struct retained_output *evictable_outputs_next(const struct evictable_outputs *outputs,

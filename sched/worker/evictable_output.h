@@ -7,7 +7,8 @@
 #define OUTPUT_OWNER_UNKNOWN 0u
 
 enum output_class {
-	OUTPUT_PLAIN,     /* a success without result files */
+	OUTPUT_PLAIN,     /* a success without result files, whose record has all of its output */
+	OUTPUT_LARGE,     /* likewise, but only the worker has all of it */
 	OUTPUT_PREFERRED, /* any other */
 	OUTPUT_CLASS_COUNT,
 };
@@ -22,7 +23,7 @@ struct owner_output {
 struct evictable_outputs {
 	struct owner_output *owners; /* sorted by owner */
 	uint32_t owner_count, owner_capacity;
-	uint32_t count;
+	uint32_t count, large_count; /* the first leaves out OUTPUT_LARGE */
 	uint64_t bytes;
 	struct output_holds holds;
 	/* The output of the jobs in `holds`. It has no place in the members above, and is not evicted. */
@@ -30,7 +31,7 @@ struct evictable_outputs {
 };
 
 /* The limit that an eviction serves. */
-enum output_measure { OUTPUT_BY_COUNT, OUTPUT_BY_BYTES };
+enum output_measure { OUTPUT_BY_COUNT, OUTPUT_BY_LARGE_COUNT, OUTPUT_BY_BYTES };
 
 void evictable_outputs_fini(struct evictable_outputs *outputs);
 /* Find or add the owner. Adding one invalidates pointers to the others. */

@@ -287,6 +287,13 @@ static bool has_too_many_finished(const struct spool *s)
 	return s->idle_count + count_active(s, is_finished) > SPOOL_FINISHED_MAX;
 }
 
+static enum output_class class_of_success(const struct spool_entry *entry)
+{
+	return entry->out_size > OUTPUT_TAIL_MAX || entry->err_size > OUTPUT_TAIL_MAX
+		       ? OUTPUT_LARGE
+		       : OUTPUT_PLAIN;
+}
+
 static void retain_output_only(struct spool *s, struct spool_entry *entry)
 {
 	const bool failed = entry->state == SPOOL_LOST || entry->code != 0 || entry->signal != 0;
@@ -306,7 +313,8 @@ static void retain_output_only(struct spool *s, struct spool_entry *entry)
 		promised_outputs_add(&s->promised, &output);
 	else
 		evictable_outputs_add(&s->evictable,
-				      failed || has_results ? OUTPUT_PREFERRED : OUTPUT_PLAIN,
+				      failed || has_results ? OUTPUT_PREFERRED
+							    : class_of_success(entry),
 				      &output);
 	spool_remove(s, entry);
 }
@@ -416,11 +424,11 @@ static const struct retained_output *next_by_size(struct spool *s, uint64_t byte
 	return NULL;
 }
 
-static const struct retained_output *next_by_count(struct spool *s)
+static const struct retained_output *next_by_count(struct spool *s, enum output_measure measure)
 {
-	evictable_outputs_weigh(&s->evictable, OUTPUT_BY_COUNT);
+	evictable_outputs_weigh(&s->evictable, measure);
 	return evictable_outputs_next(&s->evictable, evictable_outputs_heaviest(&s->evictable),
-				      OUTPUT_BY_COUNT);
+				      measure);
 }
 
 /* Such output then no longer counts, and so displaces no other. */
@@ -457,7 +465,9 @@ bool spool_evict_next(struct spool *s, uint64_t cutoff_wall_us, uint64_t bytes_m
 	if (!next && over_limit)
 		next = next_by_size(s, bytes_max, fresh_wall_us);
 	if (!next && s->evictable.count > RETAINED_OUTPUTS_MAX)
-		next = next_by_count(s);
+		next = next_by_count(s, OUTPUT_BY_COUNT);
+	if (!next && s->evictable.large_count > LARGE_OUTPUTS_MAX)
+		next = next_by_count(s, OUTPUT_BY_LARGE_COUNT);
 	if (!next)
 		return false;
 	*out = evictable_outputs_take(&s->evictable, next).attempt;

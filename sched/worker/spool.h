@@ -54,7 +54,8 @@
 #define SPOOL_PROMISED_MAX (SPOOL_EXEMPT_MAX + PROMISED_MAX + 2u * SLOTS_MAX)
 /* A power failure can leave every retained attempt without its status, so all must fit. */
 #define SPOOL_ENTRIES_MAX                                                                          \
-	(KEEPER_ATTEMPTS_MAX + 2u * SPOOL_FINISHED_MAX + RETAINED_OUTPUTS_MAX + SPOOL_PROMISED_MAX)
+	(KEEPER_ATTEMPTS_MAX + 2u * SPOOL_FINISHED_MAX + RETAINED_OUTPUTS_MAX +                    \
+	 LARGE_OUTPUTS_MAX + SPOOL_PROMISED_MAX)
 /* A full worker of 1,024 slots has about five entries in each. */
 #define SPOOL_BUCKETS 256u
 

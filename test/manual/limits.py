@@ -71,10 +71,11 @@ LIMITS = {
         "Ended jobs": "history_keep_s",
         "Done or cancelled jobs": "history_jobs",
         "Failed or aborted jobs": "history_failed_jobs",
-        "Successful elements with `--keep` or `--download`": "JOBS_MAX",
+        "Successful elements with `--keep` or `--download`": "JOBS_MAX, HISTORY_MAX",
         "Idempotency keys": "USER_KEY_TTL_S, IDEMPOTENCY_KEYS_MAX, GENERATED_KEY_TTL_S",
         "The end of each output stream": "OUTPUT_TAIL_MAX",
-        "Output, on each worker": "TERM_S, RETAINED_OUTPUTS_MAX, DISK_LOW_BYTES, SPOOL_FINISHED_MAX",
+        "Output, on each worker":
+            "TERM_S, RETAINED_OUTPUTS_MAX, LARGE_OUTPUTS_MAX, OUTPUT_TAIL_MAX, DISK_LOW_BYTES, SPOOL_FINISHED_MAX",
         "Quota for result files, on each worker":
             "RESULTS_TOTAL_PERCENT, PROMISED_MAX, RESULTS_OWNER_PERCENT, PROMISED_PER_OWNER_MAX, SPOOL_EXEMPT_MAX",
         "Unused uploads": "BLOB_EXPIRY_US / SECOND_US",

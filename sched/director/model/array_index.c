@@ -283,13 +283,30 @@ void array_index_list_changed(struct array_index *index, struct array_state *arr
 /* About what a task's result and its entry in the attempt history add to an element's record. */
 #define BYTES_PER_TASK 100u
 
+bool array_state_is_ungathered(const struct array_state *array)
+{
+	return array->progress.is_ungathered && (array->has_output || !id_is_none(array->lines));
+}
+
+void array_state_note_output(struct array_index *index, struct array_state *array)
+{
+	const uint32_t count = array->ended[ELEMENT_SUCCEEDED].count;
+
+	array->has_output = true;
+	if (array->keeps_elements || !array_state_is_ungathered(array))
+		return;
+	sync_history(index, array, ELEMENT_SUCCEEDED, count, 0);
+	array->keeps_elements = true;
+	sync_history(index, array, ELEMENT_SUCCEEDED, 0, count);
+}
+
 /* A new director may have loaded ended elements before their array. */
 static void update_retention(struct array_index *index, struct array_state *array,
 			     const struct job *job)
 {
 	const struct job_spec *spec = &job->spec;
 	const bool keeps_elements = spec->keep || spec->exec_options.files.download.len > 0 ||
-				    array_progress_awaits_reading(&job->progress);
+				    job->progress.has_reader || array_state_is_ungathered(array);
 
 	if (array->spec_size > 0 && array->keeps_elements == keeps_elements)
 		return;
@@ -309,7 +326,6 @@ void array_state_update(struct array_index *index, struct array_state *array, co
 	must((job->progress.retried_us == array->progress.retried_us &&
 	      job->progress.cancelled == array->progress.cancelled) ||
 	     array->to_retry.count + array->ended[ELEMENT_FAILED].count == 0);
-	update_retention(index, array, job);
 	buffer_clear(&array->runs);
 	buffer_must_append(&array->runs, job->spec.array.runs);
 	array->range = job->spec.array;
@@ -319,6 +335,7 @@ void array_state_update(struct array_index *index, struct array_state *array, co
 	if (job->spec.lines.count > 0)
 		array->lines = lines_storage_id(job->spec.lines.hash, job->uid, job->owner);
 	array->progress = job->progress;
+	update_retention(index, array, job);
 	array->follows = job->progress.follows && job->spec.dependencies.len > 0;
 	if (job->progress.started_us > 0)
 		array->started_us = job->progress.started_us;

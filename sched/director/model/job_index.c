@@ -114,6 +114,8 @@ static void link_to_array(struct job_index *index, struct job_entry *entry, cons
 		array->results.keep_s = (uint32_t)max_u64(
 			array->results.keep_s, max_u64(entry->results_keep_s, job->results.keep_s));
 		array->may_have_results = array->may_have_results || job_may_have_results(job);
+		if (job->out_size > 0 || job->err_size > 0)
+			array_state_note_output(&index->arrays, array);
 	}
 	if (job->assigned_us > 0 &&
 	    (array->started_us == 0 || job->assigned_us < array->started_us))

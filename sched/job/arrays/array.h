@@ -47,11 +47,6 @@ struct array_progress {
 	bool is_ungathered; /* see sched/director/control/arrays/ungathered.h */
 };
 
-static inline bool array_progress_awaits_reading(const struct array_progress *progress)
-{
-	return progress->has_reader || progress->is_ungathered;
-}
-
 /* Parse `1-1000`, `0-30:10` (0, 10, 20 and 30) or a single number. Fails with ERR_USAGE. */
 MUST_USE enum err job_array_parse(const char *text, struct job_array *out);
 /* Parse a list of those, such as `1,3,10-20`, in any order and with repeats. A trailing `%N` sets

@@ -12,12 +12,14 @@ static bool has_room(const struct director *d)
 
 void ungathered_mark(struct job *job)
 {
-	job->progress.is_ungathered = job->spec.lines.count > 0;
+	job->progress.is_ungathered =
+		job->spec.lines.count > 0 ||
+		(job_is_array(job) && job_array_count(&job->spec.array) > HISTORY_MAX);
 }
 
 static bool is_ungathered(const struct array_state *array)
 {
-	return array && array->entry && array->progress.is_ungathered;
+	return array && array->entry && array_state_is_ungathered(array);
 }
 
 bool ungathered_keeps_record(const struct director *d, const struct array_state *array)

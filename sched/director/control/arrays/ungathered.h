@@ -1,5 +1,6 @@
-/* What a sweep prints is its result. So the history keeps the elements of an array over lines or rows,
- * as if it had `keep`, until `witan run` has printed its output or `--results` has stored it.
+/* What a sweep prints is its result. So the history keeps the elements of an array as if it had `keep`,
+ * until `witan run` has printed its output or `--results` has stored it. That holds for an array over lines
+ * or rows, and for one that has printed anything and is larger than the default history.
  *
  * That is no promise. It ends once the state is half full, well before anything has to wait for room. */
 #pragma once

@@ -335,7 +335,7 @@ static void successes_are_evicted_before_failures_and_results(void **state)
 
 	for (uint32_t i = 3; i <= SPOOL_FINISHED_MAX + RETAINED_OUTPUTS_MAX + 1; i++) {
 		assert_false(spool_evict_next(&s, 0, 0, UINT64_MAX, &gone));
-		ended(&s, i, i, 1);
+		ended(&s, i, i, 1)->out_size = OUTPUT_TAIL_MAX;
 	}
 	assert_true(spool_evict_next(&s, 0, 0, UINT64_MAX, &gone)); /* by number */
 	assert_int_equal(gone.step, 3);
