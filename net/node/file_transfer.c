@@ -4,10 +4,12 @@
 #include <sodium.h>
 #include <stdio.h>
 
+#include "core/base/minmax.h"
 #include "core/proto/status_values.h"
 #include "gossip/swim.h"
 #include "net/node/access_gate.h"
 #include "net/node/dispatch.h"
+#include "net/node/host_problems.h"
 #include "net/node/role_change.h"
 #include "sched/api/job_rerun.h"
 #include "sched/auth/owner_limits.h"
@@ -75,6 +77,13 @@ bool node_files_is_unavailable(void *context, const struct blob_id *id)
 	const struct node *n = context;
 
 	return transfer_is_unavailable(n->transfer, id);
+}
+
+uint64_t node_files_spare_room(void *context)
+{
+	const struct node *n = context;
+
+	return min_u64(transfer_spare_room(n->transfer), host_spare_bytes(n));
 }
 
 void node_files_limit_tolerance(const struct node *n, struct store_description *store)

@@ -16,9 +16,10 @@ void node_files_turn(struct node *n);
 /* See transfer_take_download(). */
 bool node_files_take_download(struct node *n, const struct event *event,
 			      const struct rpc_request *request);
-/* See sched/director/director.h for these three. `context` is the node. */
+/* See sched/director/director.h for these four. `context` is the node. */
 bool node_files_has_blob(void *context, const struct blob_id *id);
 bool node_files_find_sole(void *context, const struct sole_file_search *search);
 bool node_files_is_unavailable(void *context, const struct blob_id *id);
+uint64_t node_files_spare_room(void *context);
 /* Lower the tolerance of the voters to that of the pinned files. */
 void node_files_limit_tolerance(const struct node *n, struct store_description *store);

@@ -12,6 +12,11 @@
 #include "net/node/internal.h"
 #include "sched/store/store.h"
 
+uint64_t host_spare_bytes(const struct node *n)
+{
+	return n->host ? host_disk_spare_bytes(&n->host->disk) : UINT64_MAX;
+}
+
 bool host_disk_is_full(const struct node *n)
 {
 	return n->host && host_disk_lacks_room(&n->host->disk);

@@ -328,6 +328,7 @@ static void open_director(struct node *n, const struct node_options *options)
 		.has_blob = node_files_has_blob,
 		.find_sole_files = node_files_find_sole,
 		.is_unavailable = node_files_is_unavailable,
+		.spare_room = node_files_spare_room,
 		.store_duty = store_duty_of,
 		.remove_member = member_removal_send,
 		.context = n,

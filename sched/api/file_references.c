@@ -19,6 +19,13 @@ static enum blob_need need_of(enum job_state state)
 	return state == JOB_FAILED || state == JOB_ABORTED ? NEED_RETRY : NEED_NONE;
 }
 
+static enum blob_need need_of_copy(const struct result_copy *copy)
+{
+	if (result_copy_is_pinned(copy))
+		return NEED_ACTIVE;
+	return copy->is_spare ? NEED_RETRY : NEED_NONE;
+}
+
 static struct record_references references_of_job(const struct job *job)
 {
 	const struct job_checkpoint *checkpoint = &job->checkpoint;
@@ -50,8 +57,8 @@ struct record_references references_in_record(struct bytes key, struct bytes rec
 	if (kind == STATE_JOB && job_decode(record, &job) == OK)
 		return references_of_job(&job);
 	if (kind == STATE_RESULT_COPY && result_copy_decode(record, &copy) == OK)
-		found.items[REFERENCE_INPUT] = (struct file_reference){
-			copy.blob, result_copy_is_pinned(&copy) ? NEED_ACTIVE : NEED_NONE};
+		found.items[REFERENCE_INPUT] =
+			(struct file_reference){copy.blob, need_of_copy(&copy)};
 	if (kind == STATE_SERVICE && service_record_decode(record, &service) == OK)
 		*upload = (struct file_reference){stored_upload_find(service.text), NEED_ACTIVE};
 	if (kind == STATE_CALENDAR && calendar_record_decode(record, &entry) == OK)

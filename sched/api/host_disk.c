@@ -28,6 +28,20 @@ bool host_disk_lacks_room(const struct host_disk *disk)
 	return lacks_bytes(disk) || host_disk_lacks_inodes(disk);
 }
 
+static uint64_t low_bytes(const struct host_disk *disk)
+{
+	return min_u64(disk->total_bytes / LOW_DIVISOR, LOW_BYTES_MAX);
+}
+
+uint64_t host_disk_spare_bytes(const struct host_disk *disk)
+{
+	if (host_disk_lacks_inodes(disk))
+		return 0;
+	if (disk->total_bytes == 0)
+		return UINT64_MAX;
+	return disk->free_bytes - min_u64(disk->free_bytes, 2 * low_bytes(disk));
+}
+
 /* `problem` may be NULL. */
 static void advise_on_quota(struct problem *problem)
 {
@@ -49,7 +63,7 @@ void host_disk_list_problems(const struct host_disk *disk, const char *path,
 	if (lacks_bytes(disk))
 		problem = problem_add(list, PROBLEM_DISK_FULL, "", "the %s of %s is full", bytes,
 				      path);
-	else if (disk->free_bytes < min_u64(disk->total_bytes / LOW_DIVISOR, LOW_BYTES_MAX))
+	else if (disk->free_bytes < low_bytes(disk))
 		problem = problem_add(list, PROBLEM_DISK_LOW, "",
 				      "the %s of %s has %" PRIu64 " MiB left", bytes, path,
 				      disk->free_bytes >> 20);

@@ -17,5 +17,7 @@ struct host_disk {
 bool host_disk_lacks_inodes(const struct host_disk *disk);
 /* Whether it has no bytes left, or no inodes. */
 bool host_disk_lacks_room(const struct host_disk *disk);
+/* The free bytes above twice the threshold for a low disk. */
+uint64_t host_disk_spare_bytes(const struct host_disk *disk);
 void host_disk_list_problems(const struct host_disk *disk, const char *path,
 			     struct problem_list *list);

@@ -196,6 +196,10 @@
 	  "needed files are on no running scheduler", \
 	  "start the schedulers that are down; if they are gone, submit or put the work again", \
 	  .after_s = 10) \
+	X(PROBLEM_RESULTS_SINGLE, "results-single", DIRECTOR, WARNING, \
+	  "unfetched results are only on their workers", \
+	  "fetch or delete them, or raise files_max; `witan jobs --results` lists all results", \
+	  .after_s = 45) \
 	X(PROBLEM_STATE_FULL, "state-full", DIRECTOR, ERROR, \
 	  "the cluster is near its limit of jobs or of state, where it refuses submissions", \
 	  "let the queue drain, or cancel jobs") \

@@ -17,6 +17,7 @@
 #include "sched/director/control/results/result_copies.h"
 #include "sched/director/control/results/result_moves.h"
 #include "sched/director/control/results/result_retention.h"
+#include "sched/director/control/results/spare_copies.h"
 #include "sched/director/control/role/backup.h"
 #include "sched/director/control/role/failover.h"
 #include "sched/director/control/role/read_fence.h"
@@ -132,6 +133,7 @@ static void handle_notification(struct director *d, const struct event *event)
 		liveness_handle_member(d, event);
 		if (notification->member.info->roles & ROLE_SCHEDULER) {
 			result_copies_audit_soon(d);
+			spare_copies_recheck(d);
 			worker_admin_check_now(d); /* a removed one may have returned */
 		}
 		break;
@@ -228,6 +230,7 @@ void director_copy_results(struct director *d, uint64_t now_us, uint64_t wall_us
 			   copy_lookup *lookup, void *context, struct outbox *outbox)
 {
 	begin_call(d, now_us, wall_us, outbox);
+	spare_copies_run_tasks(d, lookup, context);
 	result_copies_run_tasks(d, lookup, context);
 }
 

@@ -89,6 +89,8 @@ struct director_config {
 	/* Optional: see transfer_find_sole_files() and transfer_is_unavailable(). */
 	bool (*find_sole_files)(void *context, const struct sole_file_search *search);
 	bool (*is_unavailable)(void *context, const struct blob_id *id);
+	/* Optional: the bytes that new spare copies of results may take on this node. */
+	uint64_t (*spare_room)(void *context);
 	/* Optional: whether the store can do without this node, as for a reboot. */
 	enum store_duty (*store_duty)(void *context, struct id node);
 	void *context;

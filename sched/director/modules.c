@@ -39,6 +39,7 @@
 #include "sched/director/control/results/result_copies.h"
 #include "sched/director/control/results/result_quota.h"
 #include "sched/director/control/results/result_retention.h"
+#include "sched/director/control/results/spare_copies.h"
 #include "sched/director/control/role/backup.h"
 #include "sched/director/control/role/failover.h"
 #include "sched/director/control/role/read_fence.h"
@@ -166,6 +167,7 @@ static const struct row {
 	{&failover_module, TURN_ALWAYS, 260},
 	{&commit_pauses_module, TURN_SERVING, NO_RANK},
 	{&result_copies_module, TURN_ALWAYS, 200},
+	{&spare_copies_module, TURN_SERVING, 205},
 
 	/* New jobs are accepted last, so that one record can both accept and assign them. */
 	{&retention_module, TURN_SCHEDULING, NO_RANK},

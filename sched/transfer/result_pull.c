@@ -99,16 +99,21 @@ static bool is_checkpoint(const struct result_pull *pull)
 	return pull->task.copy.attempt.step & ATTEMPT_CHECKPOINT;
 }
 
+static bool is_spare(const struct result_pull *pull)
+{
+	return pull->task.spare_action == SPARE_MAKE;
+}
+
 /* Notes the cause in the outcome. A checkpoint takes its predecessor's place in the owner's limit. */
 static bool check_room(const struct transfer *t, struct result_pull *pull, uint64_t size)
 {
 	const struct copy_task *task = &pull->task;
 	uint64_t bytes = task->pinned_bytes + size, own_bytes = size;
 
-	if (result_copy_is_pinned(&task->copy) || task->was_admitted)
+	if (result_copy_is_pinned(&task->copy) || task->was_admitted || is_spare(pull))
 		return true;
 	for (const struct result_pull *other = t->result_pulls; other; other = other->next) {
-		if (other == pull || other->unstored != COPY_PENDING)
+		if (other == pull || other->unstored != COPY_PENDING || is_spare(other))
 			continue;
 		bytes += is_checkpoint(other) ? 0 : other->size;
 		own_bytes += other->task.uid == task->uid ? other->size : 0;
@@ -268,7 +273,7 @@ static enum copy_state take_header(struct transfer *t, struct result_pull *pull,
 		pull->writer->replaced_size = pull->task.replaced.size;
 		blob_writer_reserve(pull->writer, pull->size, t->outbox);
 	}
-	return pull->task.skips_hash ? pull->unstored : COPY_PENDING;
+	return pull->task.skips_hash || is_spare(pull) ? pull->unstored : COPY_PENDING;
 }
 
 static void fail_damaged(struct transfer *t, struct result_pull *pull)
@@ -397,7 +402,7 @@ static void end_with_local_copy(struct transfer *t, struct result_pull *pull, st
 		end_pull(t, pull, COPY_NO_QUOTA);
 		return;
 	}
-	if (blob->need != NEED_ACTIVE)
+	if (blob->need != NEED_ACTIVE && !is_spare(pull))
 		scan_mark_admitted(blob, t);
 	pull->outcome.may_improve = second_copy == BLOB_UNREACHABLE;
 	end_pull(t, pull, is_replicated ? COPY_REPLICATED : COPY_SINGLE);
@@ -427,6 +432,11 @@ static void count_holders(struct transfer *t, struct result_pull *pull)
 
 static void confirm(struct transfer *t, struct result_pull *pull)
 {
+	if (is_spare(pull) && !id_equal(pull->task.copy.worker, t->config.self) &&
+	    blob_table_find(&t->table, &pull->outcome.blob)) {
+		end_pull(t, pull, COPY_SINGLE);
+		return;
+	}
 	const enum blob_state state = replicas_want(t, &pull->outcome.blob).state;
 	struct blob *blob = blob_table_find(&t->table, &pull->outcome.blob);
 
@@ -489,9 +499,12 @@ static struct result_pull *start_pull(struct transfer *t, struct result_pull **l
 	replicas_forget(t, &task->copy.blob);
 	const bool may_be_stored = result_copy_is_pinned(&task->copy) || task->was_admitted ||
 				   task->copy.state == COPY_LOST || blob != NULL ||
+				   task->copy.is_spare ||
 				   (is_checkpoint(pull) && copy_state_is_stored(task->copy.state));
 
-	if (task->copy.blob.size == 0 || !may_be_stored ||
+	if (task->spare_action == SPARE_UNPIN)
+		pull->unstored = COPY_SINGLE; /* which makes it a probe */
+	if (task->copy.blob.size == 0 || !may_be_stored || pull->unstored != COPY_PENDING ||
 	    !check_room(t, pull, task->copy.blob.size))
 		begin_reading(t, pull);
 	return pull;
@@ -507,14 +520,38 @@ static void remove_pull(struct result_pull **link, struct outbox *outbox)
 	free(pull);
 }
 
-struct copy_outcome transfer_want_copy(struct transfer *t, const struct copy_task *task,
-				       uint64_t now_us, struct outbox *outbox)
+/* The link to the attempt's pull, or the end of the list. */
+static struct result_pull **find_link(struct transfer *t, struct attempt attempt)
 {
 	struct result_pull **link = &t->result_pulls;
 
-	begin_call(t, now_us, outbox);
-	while (*link && !attempt_equal((*link)->task.copy.attempt, task->copy.attempt))
+	while (*link && !attempt_equal((*link)->task.copy.attempt, attempt))
 		link = &(*link)->next;
+	return link;
+}
+
+uint64_t transfer_spare_room(const struct transfer *t)
+{
+	const uint64_t limit = t->table.quota / QUOTA_DIVISOR;
+	uint32_t count = 0;
+
+	for (uint32_t i = 0; i < t->table.count; i++)
+		count += t->table.blobs[i].need != NEED_NONE;
+	if (count >= BLOBS_MAX / QUOTA_DIVISOR || self_is_leaving(t))
+		return 0;
+	return limit - min_u64(limit, blob_table_used_bytes(&t->table));
+}
+
+struct copy_outcome transfer_want_copy(struct transfer *t, const struct copy_task *task,
+				       uint64_t now_us, struct outbox *outbox)
+{
+	struct result_pull **link = find_link(t, task->copy.attempt);
+
+	begin_call(t, now_us, outbox);
+	if (*link && (*link)->task.spare_action != task->spare_action) {
+		remove_pull(link, outbox); /* the results have been pinned since */
+		link = find_link(t, task->copy.attempt);
+	}
 	struct result_pull *pull = *link ? *link : start_pull(t, link, task);
 
 	pull->task = *task;

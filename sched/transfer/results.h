@@ -25,3 +25,5 @@ struct bundle_status transfer_want_bundle(struct transfer *t, struct id job,
  * result archive that has a copy, and the core responds to it. */
 bool transfer_take_download(struct transfer *t, const struct event *event,
 			    const struct rpc_request *request, struct outbox *outbox);
+/* The bytes that new spare copies may take. They fit in half of the quota, beside all that is in use. */
+uint64_t transfer_spare_room(const struct transfer *t);

@@ -4,7 +4,8 @@
  *
  *  1. A needed file is always on some disk, and at the end it is intact.
  *  2. While the director reports a tolerance of 1, each upload is on two disks.
- *  3. Once all schedulers have room, the tolerance returns, and a leave succeeds. */
+ *  3. Once all schedulers have room, the tolerance returns, and a leave succeeds.
+ *  4. A minute after that, any one disk can be destroyed. */
 #include "test/sim/leaves.h"
 
 #include <inttypes.h>
@@ -336,6 +337,30 @@ static void check_recovery(struct run *r)
 	await_whole_cluster(r);
 }
 
+/* The worker may restart in between, so that its copies are pinned and become spare again. */
+static void check_spare_copies(struct run *r)
+{
+	struct host *worker = store_result(r);
+
+	pass_time(r, 65 * SECOND_US);
+	if (r->s->broken)
+		return;
+	if (one_in(r, 2)) {
+		host_kill(r->s, worker);
+		pass_time(r, 30 * SECOND_US);
+		host_start(r->s, worker);
+		pass_time(r, 40 * SECOND_US);
+	}
+	struct host *victim = one_in(r, 3) ? any_host(r, 0, SCHEDULERS + WORKERS) : worker;
+
+	victim->away_until_us = UINT64_MAX;
+	host_kill(r->s, victim);
+	pass_time(r, 20 * SECOND_US);
+	if (!r->s->broken && !retention_client_administer(r->s, victim, "remove", false))
+		sim_break(r->s, "a node whose files have copies can be removed", "host %u",
+			  victim->index);
+}
+
 static void fetch_results(struct run *r)
 {
 	for (uint32_t i = 0; i < r->file_count && !r->s->broken; i++)
@@ -365,6 +390,7 @@ bool leaves_run(uint64_t seed, const char *store, bool loud)
 	for (uint32_t round = 0; round < ROUNDS && !s->broken; round++)
 		run_round(&r);
 	check_recovery(&r);
+	check_spare_copies(&r);
 	fetch_results(&r);
 	retention_client_close();
 

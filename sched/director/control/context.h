@@ -93,6 +93,7 @@ struct director {
 	struct share_records_state *share_records;
 	struct shortage_waits_state *shortage_waits;
 	struct slot_limits_state *slot_limits;
+	struct spare_copies_state *spare_copies;
 	struct stamp_rewind_state *stamp_rewind;
 	struct stamps_state *stamps;
 	struct standbys_state *standbys;

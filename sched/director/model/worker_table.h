@@ -182,7 +182,7 @@ struct worker_entry {
 	uint64_t uncopied_until_us;         /* likewise, and its copy has failed */
 	uint64_t move_round;                /* see sched/proto/results/result_moves.h */
 	uint64_t leave_round;               /* see struct worker_admin_request */
-	uint32_t sole_copy_keep_s;          /* see holders_mark_workers() */
+	bool has_sole_files;                /* see holders_mark_workers() */
 	uint64_t lease_requested_us;        /* by the worker's clock */
 	uint32_t load;                      /* in thousandths, from the last lease request */
 	uint32_t cpu_sample, memory_sample; /* as in that request */

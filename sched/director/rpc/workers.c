@@ -14,6 +14,7 @@
 #include "sched/director/control/reply.h"
 #include "sched/director/control/results/holders.h"
 #include "sched/director/control/results/result_moves.h"
+#include "sched/director/control/results/spare_copies.h"
 #include "sched/director/control/role/standbys.h"
 #include "sched/director/control/workers/announce.h"
 #include "sched/director/control/workers/drains.h"
@@ -455,6 +456,7 @@ static bool refuse_loss(struct director *d, struct worker_entry *node, bool powe
 	if (refuses && powered_off)
 		give_up_jobs(d, node, reply);
 	if (held_results_are_pending(&results)) {
+		spare_copies_check_soon(d);
 		reply_refuse(d, reply, EXIT_NO_DIRECTOR,
 			     "the director is checking which schedulers have copies of files; "
 			     "try again");

@@ -19,7 +19,8 @@ CODEC_CHECKED(result_copy, check_copy,
 	      FIELD_ID(worker),
 	      FIELD_CUSTOM(blob, blob_id),
 	      FIELD_ENUM(state, COPY_STATE_COUNT),
-	      FIELD_BOOL(needed));
+	      FIELD_BOOL(needed),
+	      FIELDS_IF_SET(FIELD_BOOL(is_spare)));
 
 struct state_key result_copy_key(struct attempt attempt)
 {

@@ -24,6 +24,8 @@ struct result_copy {
 	struct blob_id blob; /* none until the archive has been read; then it never changes */
 	enum copy_state state;
 	bool needed; /* otherwise schedulers may evict the blob, and `state` is out of date */
+	/* It has released no original. Without `needed`, it is evicted only after the cache. */
+	bool is_spare;
 };
 
 struct state_key result_copy_key(struct attempt attempt);
@@ -47,6 +49,14 @@ const char *copy_state_reason(enum copy_state state);
 /* Why a task runs. One that is under way when an audit begins is outdated, and is repeated. */
 enum copy_origin { COPY_ORIGIN_REQUEST, COPY_ORIGIN_AUDIT, COPY_ORIGIN_OUTDATED };
 
+/* See sched/director/control/results/spare_copies.h. */
+enum spare_action {
+	SPARE_NONE,
+	SPARE_MAKE,  /* store it on a scheduler that is not its worker */
+	SPARE_PIN,   /* like any copy */
+	SPARE_UNPIN, /* only check that the worker has the original; COPY_SINGLE if so */
+};
+
 /* What the director asks of the transfer core: to bring a copy into the best state it can reach. */
 struct copy_task {
 	struct result_copy copy; /* as recorded, or COPY_PENDING */
@@ -64,8 +74,9 @@ struct copy_task {
 	/* Of all pinned copies. */
 	uint64_t pinned_bytes;
 	uint32_t pinned_count;
-	bool is_release_pending; /* some of them, or a checkpoint, may no longer be needed */
-	enum copy_origin origin; /* only for the director */
+	bool is_release_pending;        /* some of them, or a checkpoint, may no longer be needed */
+	enum spare_action spare_action; /* the director has checked the room for these */
+	enum copy_origin origin;        /* only for the director */
 };
 
 struct copy_outcome {

@@ -8,6 +8,7 @@
 #include "sched/director/control/results/checkpoints.h"
 #include "sched/director/control/results/result_originals.h"
 #include "sched/director/control/results/result_retention.h"
+#include "sched/director/control/results/spare_copies.h"
 #include "sched/director/control/role/standbys.h"
 #include "sched/director/control/txn.h"
 #include "sched/job/arrays/row_files.h"
@@ -64,16 +65,25 @@ static bool is_stored(const struct result_copy *copy)
 	return copy->needed && copy_state_is_stored(copy->state);
 }
 
-static bool is_only_on_worker(const struct search *search, const struct job_entry *entry,
-			      const struct result_source *source)
+/* MOVE_DONE if the archive does not depend on the node's worker. */
+static enum move_state state_of_source(const struct search *search, const struct job_entry *entry,
+				       const struct result_source *source)
 {
 	struct result_copy copy = {.state = COPY_PENDING};
 
 	(void)result_copy_find(search->d->map, source->attempt, &copy);
 	if (!id_equal(source->worker, search->node->id) || is_lost(source, &copy))
-		return false;
-	return search->owner ? !original_is_replaced(search->d, entry, source->attempt)
-			     : !is_stored(&copy);
+		return MOVE_DONE;
+	if (search->owner)
+		return original_is_replaced(search->d, entry, source->attempt) ? MOVE_DONE
+									       : MOVE_NOT_BEGUN;
+	if (is_stored(&copy))
+		return MOVE_DONE;
+	const bool awaits_pin = copy.is_spare && copy_state_is_stored(copy.state) &&
+				spare_copies_are_wanted(search->d, entry) &&
+				!worker_entry_is_live(search->node);
+
+	return awaits_pin ? MOVE_PENDING : MOVE_NOT_BEGUN;
 }
 
 /* id_none unless the job's checkpoint is only on a worker. */
@@ -110,9 +120,12 @@ static enum move_state state_of_job(const struct search *search, const struct jo
 	if (search->owner &&
 	    (!entry->ended || !owner_allows_job(search->d->map, &job, search->owner)))
 		return MOVE_DONE;
-	for (uint32_t i = result_sources_list(&job, sources); i-- > 0;)
-		if (is_only_on_worker(search, entry, &sources[i]))
-			return MOVE_NOT_BEGUN;
+	for (uint32_t i = result_sources_list(&job, sources); i-- > 0;) {
+		const enum move_state state = state_of_source(search, entry, &sources[i]);
+
+		if (state != MOVE_DONE)
+			return state;
+	}
 	return MOVE_DONE;
 }
 
@@ -213,10 +226,12 @@ bool holders_lack_input(const struct director *d, const struct job *job)
 
 /* --- All workers at once --- */
 
-static void mark_worker(struct worker_entry *worker, uint32_t keep_s)
+static void mark_worker(struct director *d, struct id id)
 {
-	if (worker && worker->sole_copy_keep_s < keep_s)
-		worker->sole_copy_keep_s = keep_s;
+	struct worker_entry *worker = worker_table_find(&d->workers, id);
+
+	if (worker)
+		worker->has_sole_files = true;
 }
 
 /* Reads the job's record only if it must. Returns the number of sources. */
@@ -232,7 +247,7 @@ static uint32_t list_sources(const struct director *d, const struct job_entry *e
 	return 1;
 }
 
-static void mark_sources(struct director *d, const struct job_entry *entry, uint32_t keep_s)
+static void mark_sources(struct director *d, const struct job_entry *entry)
 {
 	struct result_source sources[STEPS_MAX];
 
@@ -241,53 +256,40 @@ static void mark_sources(struct director *d, const struct job_entry *entry, uint
 
 		(void)result_copy_find(d->map, sources[i].attempt, &copy);
 		if (!is_lost(&sources[i], &copy) && !is_stored(&copy))
-			mark_worker(worker_table_find(&d->workers, sources[i].worker), keep_s);
+			mark_worker(d, sources[i].worker);
 	}
 }
 
-static uint32_t keep_s_of(const struct director *d, const struct job_entry *entry)
-{
-	return entry && entry->results_keep_s ? entry->results_keep_s
-					      : (uint32_t)d->config.output_keep_s;
-}
-
-static void mark_absent_scheduler(struct director *d, struct worker_entry *node)
+static bool has_sole_pinned_files(const struct director *d, const struct worker_entry *node)
 {
 	struct search search = begin_search(d, node);
-	struct id job;
 
 	search.wants_inputs = true;
 	search_scheduler(&search, false);
-	for (size_t at = 0; at < search.found.jobs.len; at += sizeof(job)) {
-		memcpy(&job, search.found.jobs.data + at, sizeof(job));
-		mark_worker(node, keep_s_of(d, job_index_find(&d->jobs, job)));
-	}
 	struct sole_files found = end_search(&search);
+	const bool has_any = found.states.len > 0;
 
 	sole_files_fini(&found);
+	return has_any;
 }
 
 void holders_mark_workers(struct director *d)
 {
-	for (uint32_t i = 0; i < d->workers.count; i++)
-		d->workers.entries[i]->sole_copy_keep_s = 0;
+	for (uint32_t i = 0; i < d->workers.count; i++) {
+		struct worker_entry *node = d->workers.entries[i];
+
+		node->has_sole_files = standbys_is_scheduler(d, node) &&
+				       !worker_entry_is_live(node) &&
+				       has_sole_pinned_files(d, node);
+	}
 	for (uint32_t i = 0; i < d->jobs.order.count; i++) {
 		const struct job_entry *entry = d->jobs.order.slots[i].entry;
 
 		if (!entry)
 			continue;
-		const uint32_t keep_s = keep_s_of(d, entry);
-
 		if (entry->has_checkpoint_holder)
-			mark_worker(worker_table_find(&d->workers, find_checkpoint(d, entry)),
-				    keep_s);
+			mark_worker(d, find_checkpoint(d, entry));
 		if (!job_index_as_array(&d->jobs, entry) && has_promised_results(d, entry))
-			mark_sources(d, entry, keep_s);
-	}
-	for (uint32_t i = 0; i < d->workers.count; i++) {
-		struct worker_entry *node = d->workers.entries[i];
-
-		if (standbys_is_scheduler(d, node) && !worker_entry_is_live(node))
-			mark_absent_scheduler(d, node);
+			mark_sources(d, entry);
 	}
 }

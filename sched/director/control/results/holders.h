@@ -28,8 +28,7 @@ struct sole_files holders_find_of_owner(const struct director *d, const struct w
 					const struct principal *owner);
 void sole_files_fini(struct sole_files *found);
 
-/* Set each worker's `sole_copy_keep_s` to the longest output_keep_s of the files that would be lost
- * with it, or to 0. One pass over the jobs serves all workers. */
+/* Set `has_sole_files` of each absent node. One pass over the jobs serves all workers. */
 void holders_mark_workers(struct director *d);
 /* Whether no running scheduler has the job's upload, standard input or checkpoint. */
 bool holders_lack_input(const struct director *d, const struct job *job);

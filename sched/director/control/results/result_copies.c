@@ -1,5 +1,6 @@
 /* Queues and runs the tasks that copy result archives, and stages the records of their outcomes. */
 #include "sched/director/control/results/result_copies.h"
+#include "sched/director/control/results/spare_copies.h"
 
 #include <stdlib.h>
 
@@ -119,6 +120,8 @@ static bool copy_is_due_for_release(const struct director *d, const struct job_e
 {
 	if (awaits_commit(entry))
 		return false;
+	if (copy->is_spare)
+		return !spare_copies_are_wanted(d, entry) && !copy_is_kept(d, entry, copy->attempt);
 	return copy->needed && (copy_is_evictable(entry) || !copy_is_kept(d, entry, copy->attempt));
 }
 
@@ -128,7 +131,7 @@ static void copy_note_in_entry(const struct director *d, struct job_entry *entry
 {
 	struct job job;
 
-	if (entry->has_copy || awaits_commit(entry))
+	if (entry->has_copy || copy->is_spare || awaits_commit(entry))
 		return;
 	if (!entry->has_checkpoint) {
 		entry->has_copy = entry->ended && copy->needed;
@@ -221,6 +224,7 @@ void result_copies_job_committed(struct director *d, struct job_entry *entry)
 			state->tasks[i] = state->tasks[--state->task_count];
 	}
 	queue_if_needed(d, entry);
+	spare_copies_job_committed(d, entry);
 	if (checkpoints_need_pin(d, entry))
 		result_copies_queue_checkpoint(d, entry, CHECKPOINT_LATER_TRY);
 	if (entry->has_checkpoint_holder)
@@ -286,7 +290,8 @@ static bool has_audit_items(const struct result_copies_state *state)
 	       state->audit.items[state->audit.count - 1].origin == COPY_ORIGIN_AUDIT;
 }
 
-bool result_copies_await_audit(const struct director *d)
+/* Whether the records of copies may be outdated. New copies do not prolong that. */
+static bool awaits_audit(const struct director *d)
 {
 	const struct result_copies_state *state = d->result_copies;
 
@@ -306,13 +311,14 @@ static bool is_slot_staged(const struct director *d, uint32_t slot)
 	return is_uncommitted(d, d->result_copies->batch_tokens[slot]);
 }
 
-static void stage_copy(struct director *d, const struct result_copy *copy)
+void result_copies_stage(struct director *d, const struct result_copy *copy)
 {
 	struct pending_batch *batch = pending_batches_current(&d->batches);
 
 	d->result_copies->batch_tokens[token_slot(copy->attempt.job)] = batch->token;
 	stage_put(d, batch, result_copy_key(copy->attempt),
 		  ENCODE_RECORD(d, result_copy_encode, copy));
+	schedule_audit(d);
 }
 
 static void mark_dependents(struct director *d, const struct job_entry *entry)
@@ -336,7 +342,7 @@ void result_copies_apply(struct director *d, struct bytes record)
 	copy_note_in_entry(d, entry, &copy);
 	if (!d->serving) /* it may serve again, and then evaluates only the marked dependents */
 		return;
-	if (!copy.needed)
+	if (!copy.needed || copy.is_spare)
 		queue_if_needed(d, entry); /* a dependent may have come since it was staged */
 	else if (original_is_replaced(d, entry, copy.attempt))
 		original_tell_worker(d, &copy, RESULTS_RELEASE);
@@ -389,14 +395,16 @@ static uint32_t sweep_records(struct director *d)
 		if (!complete)
 			continue;
 		state->release_token = pending_batches_current(&d->batches)->token;
-		if (entry) {
+		if (entry && !copy.is_spare) {
 			struct copy_task *outdated = find_task(state, copy.attempt);
 
 			if (outdated) /* its outcome would be based on the earlier record */
 				*outdated = state->tasks[--state->task_count];
 			copy.needed = false;
-			stage_copy(d, &copy);
+			result_copies_stage(d, &copy);
 		} else {
+			if (entry)
+				state->batch_tokens[token_slot(entry->id)] = state->release_token;
 			pending_batch_delete(&d->batches, pending_batches_current(&d->batches),
 					     key);
 		}
@@ -513,7 +521,7 @@ static void start_source_tasks(struct director *d, struct copy_item item, bool i
 			task_for_source(d, &job, &sources[item.source], item.origin);
 		/* A move that has failed may be retried, or have got a dependent. */
 		const bool is_settled =
-			task.copy.needed &&
+			task.copy.needed && !task.copy.is_spare &&
 			!(is_move(entry) && copy_state_is_outstanding(task.copy.state));
 		struct copy_item single = item;
 
@@ -589,11 +597,11 @@ static void finish_task(struct director *d, const struct copy_task *task,
 
 	if (copy.state == COPY_UNREACHABLE && worker && worker_entry_is_attached(worker))
 		mark_dependents(d, entry); /* their reason may say that they wait for the worker */
-	if (copy.state == task->copy.state && task->copy.needed)
+	if (copy.state == task->copy.state && task->copy.needed && !task->copy.is_spare)
 		return;
 	if (!result_copy_is_pinned(&task->copy))
 		count_if_pinned(state, &copy);
-	stage_copy(d, &copy);
+	result_copies_stage(d, &copy);
 	if (task->origin != COPY_ORIGIN_REQUEST)
 		state->audit_token = pending_batches_current(&d->batches)->token;
 }
@@ -608,7 +616,7 @@ static void finish_checkpoint_task(struct director *d, const struct copy_task *t
 		d->result_copies->release_token = newest->token;
 }
 
-static bool may_stage(const struct director *d)
+bool result_copies_may_stage(const struct director *d)
 {
 	return d->serving && txn_has_capacity(d) && !txn_is_blocked(d) && failover_may_commit(d);
 }
@@ -628,10 +636,10 @@ static void result_copies_turn(struct director *d)
 {
 	struct result_copies_state *state = d->result_copies;
 
-	if (!may_stage(d))
+	if (!result_copies_may_stage(d))
 		return;
 	/* A routine audit does not restart a slow one, which would then never end. */
-	if (d->now_us >= state->audit_us && !state->is_audit_wanted && result_copies_await_audit(d))
+	if (d->now_us >= state->audit_us && !state->is_audit_wanted && awaits_audit(d))
 		state->audit_us = d->now_us + AUDIT_PAUSE_US;
 	if (d->now_us >= state->audit_us)
 		begin_audit(d);
@@ -666,11 +674,6 @@ static const struct copy_stack *next_stack(const struct result_copies_state *sta
 	return held ? held : &state->audit;
 }
 
-bool result_copies_may_be_staged(const struct director *d, struct id job)
-{
-	return is_slot_staged(d, token_slot(job));
-}
-
 /* A task starts from the committed record, so its outcome would overwrite one that is staged. */
 static bool can_start_task(const struct director *d)
 {
@@ -678,7 +681,7 @@ static bool can_start_task(const struct director *d)
 	const struct copy_stack *stack = next_stack(state);
 
 	return state->task_count < COPY_TASKS_MAX && stack->count > 0 &&
-	       !result_copies_may_be_staged(d, stack->items[stack->count - 1].job);
+	       !is_slot_staged(d, token_slot(stack->items[stack->count - 1].job));
 }
 
 /* An idle worker stays while an input is copied, and after a failure until the next audit is done. */
@@ -686,8 +689,8 @@ static void keep_source(const struct director *d, struct worker_entry *worker, s
 			enum copy_state state)
 {
 	const struct job_entry *entry = job_index_find(&d->jobs, job);
-	const bool awaits_audit = state != COPY_PENDING && d->result_copies->audit_us != UINT64_MAX;
-	const uint64_t from_us = awaits_audit ? d->result_copies->audit_us : d->now_us;
+	const bool has_failed = state != COPY_PENDING && d->result_copies->audit_us != UINT64_MAX;
+	const uint64_t from_us = has_failed ? d->result_copies->audit_us : d->now_us;
 
 	if (!entry || !inputs_has_dependents(d, entry))
 		return;
@@ -730,7 +733,8 @@ void result_copies_run_tasks(struct director *d, copy_lookup *lookup, void *cont
 {
 	struct result_copies_state *state = d->result_copies;
 
-	for (uint32_t left = SWEEP_PER_TURN; left > 0 && can_start_task(d) && may_stage(d); left--)
+	for (uint32_t left = SWEEP_PER_TURN;
+	     left > 0 && can_start_task(d) && result_copies_may_stage(d); left--)
 		start_tasks(d, next_stack(state));
 	for (uint32_t i = state->task_count; d->serving && i-- > 0;) {
 		struct copy_task task = state->tasks[i];
@@ -768,7 +772,7 @@ uint64_t result_copies_deadline_us(const struct director *d)
 	/* The transfer of a dropped task ends only with a run that omits it. */
 	if (state->running_count > (d->serving ? state->task_count : 0))
 		return d->now_us;
-	if (!may_stage(d))
+	if (!result_copies_may_stage(d))
 		return UINT64_MAX;
 	if (can_start_task(d))
 		return d->now_us;

@@ -20,12 +20,10 @@ struct director;
 
 extern const struct director_module result_copies_module;
 
-/* Call when a scheduler comes, goes or is about to leave, or a batch has failed. */
+/* Call when a scheduler comes or goes, or a batch has failed. */
 void result_copies_audit_soon(struct director *d);
-/* Whether the records of copies may be outdated. New copies do not prolong that. */
-bool result_copies_await_audit(const struct director *d);
-/* False if all changes to the records of the job's copies are committed. */
-bool result_copies_may_be_staged(const struct director *d, struct id job);
+bool result_copies_may_stage(const struct director *d);
+void result_copies_stage(struct director *d, const struct result_copy *copy);
 /* Call when a copy may no longer be needed. */
 void result_copies_sweep_soon(struct director *d);
 void result_copies_worker_attached(struct director *d);

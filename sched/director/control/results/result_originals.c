@@ -78,7 +78,7 @@ void original_choose_source(const struct director *d, const struct job *job, boo
 	if (!copy_state_is_stored(copy.state))
 		return;
 	source->copy_node = d->config.self;
-	if (!worker || replaces_original(d, &copy, job->spec.replicate))
+	if (!worker || (!copy.is_spare && replaces_original(d, &copy, job->spec.replicate)))
 		source->worker = d->config.self;
 }
 

@@ -640,8 +640,9 @@ static void add_archive(const struct director *d, const struct job_entry *entry,
 			struct attempt attempt, struct id worker, struct places *places)
 {
 	struct result_copy copy;
-	const bool has_copy = entry->has_copy && result_copy_find(d->map, attempt, &copy) &&
-			      copy.needed && copy_state_is_stored(copy.state);
+	const bool has_copy = result_copy_find(d->map, attempt, &copy) &&
+			      (entry->has_copy || copy.is_spare) && copy.needed &&
+			      copy_state_is_stored(copy.state);
 	const bool has_original = !has_copy || (entry->replicate && copy.state != COPY_REPLICATED);
 
 	places->has_schedulers = places->has_schedulers || has_copy;

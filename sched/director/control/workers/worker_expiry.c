@@ -54,7 +54,7 @@ static void search_for_results(struct director *d, const struct worker_entry *wo
 	const uint64_t pause_us = RECHECK_US + d->jobs.count * SEARCH_PAUSE_PER_JOB_US;
 	const uint64_t elapsed_us = d->now_us - d->worker_expiry->results_searched_us;
 
-	if (elapsed_us == 0 || (worker->sole_copy_keep_s > 0 && elapsed_us < pause_us))
+	if (elapsed_us == 0 || (worker->has_sole_files && elapsed_us < pause_us))
 		return;
 	d->worker_expiry->results_searched_us = d->now_us;
 	holders_mark_workers(d);
@@ -80,13 +80,6 @@ static uint64_t expire(struct director *d, struct worker_entry *worker)
 			 log_subject_named(worker->id, name),
 			 "removing expired worker: id=%s name=%s absent_since=%s",
 			 id_text(worker->id).s, name, text_time(worker->absence.since_us).s);
-	if (worker->sole_copy_keep_s > 0)
-		outbox_log_event(
-			d->outbox, LOG_LEVEL_WARN, LOG_EVENT_OTHER,
-			log_subject_named(worker->id, name),
-			"an expired worker has the only copy of results; start it to fetch them: "
-			"name=%s",
-			name);
 	return UINT64_MAX;
 }
 
@@ -139,7 +132,7 @@ uint64_t worker_expiry_check(struct director *d, struct worker_entry *worker)
 	if (d->now_us < worker->kept_until_us)
 		return RECHECK_US;
 	search_for_results(d, worker);
-	if (now_us < since_us + worker->sole_copy_keep_s * UINT64_C(1000000))
+	if (worker->has_sole_files)
 		return keep_for_results(d, worker);
 	return expire(d, worker);
 }

@@ -157,9 +157,9 @@ static void list_versions(const struct director *d, struct problem_list *list)
 static uint64_t expiry_us(const struct director *d, const struct worker_entry *node)
 {
 	if (node->absence.since_us == 0 || d->config.worker_expiry_s == 0 ||
-	    worker_entry_job_count(node) > 0)
+	    worker_entry_job_count(node) > 0 || node->has_sole_files)
 		return 0;
-	const uint64_t keep_s = max_u64(d->config.worker_expiry_s, node->sole_copy_keep_s);
+	const uint64_t keep_s = d->config.worker_expiry_s;
 	const uint64_t after_window_us =
 		node->kept_until_us ? d->wall_us + node->kept_until_us - d->now_us : 0;
 	const uint64_t due_us =

@@ -94,22 +94,20 @@ static bool is_registered(const struct world *w)
 	return state_find(w->kv, state_key_worker(w->worker[0].id), &(struct bytes){0});
 }
 
-static void expect_expiry_after_keeping_time(struct world *w)
+static void expect_no_expiry(struct world *w)
 {
 	depart(w);
-	pass(w, KEEP_US - EXPIRY_US);
+	pass(w, 2 * KEEP_US);
 	assert_true(is_registered(w));
-	pass(w, 2 * EXPIRY_US);
-	assert_false(is_registered(w));
 }
 
-static void worker_stays_for_the_keeping_time(void **state)
+static void worker_stays_while_its_results_are_needed(void **state)
 {
 	(void)save_result(*state, (struct job_spec){0});
-	expect_expiry_after_keeping_time(*state);
+	expect_no_expiry(*state);
 }
 
-static void waiting_dependent_does_not_keep_a_worker_for_ever(void **state)
+static void input_of_a_waiting_dependent_keeps_its_worker(void **state)
 {
 	struct world *w = *state;
 	char text[ID_TEXT_LEN + 2];
@@ -118,7 +116,7 @@ static void waiting_dependent_does_not_keep_a_worker_for_ever(void **state)
 	next_outcome = COPY_UNREACHABLE;
 	(void)submit_saving(w,
 			    (struct job_spec){.exec_options.files.inputs.text = bytes_str(text)});
-	expect_expiry_after_keeping_time(w);
+	expect_no_expiry(w);
 }
 
 static void earlier_step_keeps_its_worker(void **state)
@@ -137,7 +135,7 @@ static void earlier_step_keeps_its_worker(void **state)
 	world_member(w, 1, MEMBER_ALIVE);
 	assert_int_equal(job_steps_encode(steps, 2, &encoded), OK);
 	end_job(w, 1, save_result(w, (struct job_spec){.steps = buffer_bytes(&encoded)}), 0);
-	expect_expiry_after_keeping_time(w);
+	expect_no_expiry(w);
 }
 
 static void worker_expires_once_its_results_are_deleted(void **state)
@@ -172,8 +170,8 @@ static void copied_result_keeps_no_worker(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		TEST(worker_stays_for_the_keeping_time),
-		TEST(waiting_dependent_does_not_keep_a_worker_for_ever),
+		TEST(worker_stays_while_its_results_are_needed),
+		TEST(input_of_a_waiting_dependent_keeps_its_worker),
 		TEST(earlier_step_keeps_its_worker),
 		TEST(worker_expires_once_its_results_are_deleted),
 		TEST(copied_result_keeps_no_worker),
