@@ -5,7 +5,7 @@
 #include <stdio.h>
 
 #include "cli/client/local.h"
-#include "sched/api/holder_list.h"
+#include "cli/store_copy/holder_list.h"
 #include "sched/proto/files/blob_hash.h"
 #include "sched/state/backup_file.h"
 

@@ -7,6 +7,6 @@
  * In references.c. */
 bool checkpoint_relay_find(const struct transfer *t, struct id job, const struct blob_id *id,
 			   struct result_copy *out);
-/* Answer an authorized RPC_BLOB_READ from the original. In result_read.c. */
-void checkpoint_relay_serve(struct transfer *t, const struct caller *caller,
-			    const struct result_copy *original, uint64_t offset);
+/* Returns true if it answers this RPC_BLOB_READ from the original. In result_read.c. */
+bool checkpoint_relay_take_read(struct transfer *t, const struct caller *caller,
+				const struct blob_request *args);

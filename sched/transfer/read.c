@@ -2,7 +2,6 @@
 #include <sodium.h>
 
 #include "core/base/grow.h"
-#include "sched/transfer/checkpoint_relay.h"
 #include "sched/transfer/part_list.h"
 
 struct blob_read {
@@ -87,12 +86,6 @@ static enum blob_state worker_may_read(struct transfer *t, const struct caller *
 static void serve_unstored(struct transfer *t, const struct caller *caller,
 			   const struct blob_request *args)
 {
-	struct result_copy original;
-
-	if (checkpoint_relay_find(t, args->job, &args->id, &original)) {
-		checkpoint_relay_serve(t, caller, &original, args->offset);
-		return;
-	}
 	AUTO_BUFFER root = BUFFER_INIT(BLOB_ROOT_SIZE_MAX);
 	const enum blob_state state = args->offset == 0
 					      ? element_root_build(t, args->job, &args->id, &root)

@@ -279,10 +279,20 @@ bool transfer_take_download(struct transfer *t, const struct event *event,
 	return true;
 }
 
-void checkpoint_relay_serve(struct transfer *t, const struct caller *caller,
-			    const struct result_copy *original, uint64_t offset)
+bool checkpoint_relay_take_read(struct transfer *t, const struct caller *caller,
+				const struct blob_request *args)
 {
-	start_read(t, (struct result_read){.caller = *caller, .copy = *original, .offset = offset});
+	struct result_read read = {.caller = *caller, .offset = args->offset};
+	struct job_files files;
+
+	if (caller->purpose == PURPOSE_LOCAL || blob_table_find(&t->table, &args->id) ||
+	    !checkpoint_relay_find(t, args->job, &args->id, &read.copy))
+		return false;
+	if (!references_of_assignment(t->config.map, caller->peer.id, args->job, &files,
+				      &(struct blob_id){0}))
+		return false;
+	start_read(t, read);
+	return true;
 }
 
 static void send_page(const struct transfer *t, const struct caller *caller, struct bytes text,

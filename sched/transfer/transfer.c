@@ -6,6 +6,7 @@
 
 #include "core/base/must.h"
 #include "sched/auth/account_records.h"
+#include "sched/transfer/checkpoint_relay.h"
 #include "sched/transfer/part_list.h"
 
 #define COLLECT_INTERVAL_US (600 * SECOND_US)
@@ -330,7 +331,8 @@ static void handle_blob_request(struct transfer *t, const struct event *event,
 	} else if (!t->config.map) {
 		blob_reads_serve_ticket(t, &caller, &args);
 	} else if (request->method == RPC_BLOB_READ) {
-		blob_reads_serve(t, event, &args);
+		if (!checkpoint_relay_take_read(t, &caller, &args))
+			blob_reads_serve(t, event, &args);
 	} else if (request->method == RPC_BACKUP_READ) {
 		serve_backup(t, &caller, &args);
 	} else if (request->method == RPC_UPLOAD_CONFIRM) {

@@ -185,7 +185,7 @@ await test('a checkpoint that is lost is discarded only after a question', async
     await until('the state', async () => await witan('logs', running) === 'saved');
     await witan('job', 'abort', running);
     await until('the end', async () => (await show(id)).actions.includes('retry'));
-    execFileSync('find', [lab.base, '-name', 'out.checkpoint', '-delete']);
+    execFileSync('find', [lab.base, '-name', 'out.checkpoint', '-size', '+0', '-delete']);
     const { worker } = await show(running);
     await witan('node', 'drain', worker);
     await until('the loss', async () => (await show(running)).checkpoint_reason.includes('lost it'));

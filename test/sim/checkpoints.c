@@ -228,7 +228,7 @@ static void evict_and_retry(struct sim *s, const struct job *job)
 	(void)ask_director(s, RPC_JOB_ACTION, &arguments);
 }
 
-/* The job must neither fail nor start over meanwhile. The client's host stays up. */
+/* The job must neither fail nor start over meanwhile. */
 static void turn_holder_off(struct sim *s, struct id id)
 {
 	struct job job = {0};
@@ -236,11 +236,12 @@ static void turn_holder_off(struct sim *s, struct id id)
 	await_state(s, id, JOB_SCHEDULED, &job);
 	struct host *holder = latest.worker;
 
-	if (s->broken || holder == &s->host[HOSTS - 1])
+	if (s->broken)
 		return;
 	host_kill(s, holder);
 	await_state(s, id, JOB_STOPPED, &job);
 	host_start(s, holder);
+	administer(s, s->host[HOSTS - 1].identity.id, WORKER_ACTION_ENABLE);
 }
 
 static void vary_room(struct sim *s, struct id id)
@@ -263,6 +264,8 @@ static void run_round(struct sim *s, enum hardship hardship)
 	latest.checkpoint = (struct blob_id){0};
 	if (hardship == HARDSHIP_NO_ROOM || hardship == HARDSHIP_HOLDER_DOWN)
 		limit_stored_files(s, 1);
+	if (hardship == HARDSHIP_HOLDER_DOWN) /* the client's host has to stay up */
+		administer(s, s->host[HOSTS - 1].identity.id, WORKER_ACTION_DRAIN);
 	const struct id id =
 		submit_retried_job(s, BYTES("f\n"), hardship == HARDSHIP_EVICTION ? 0 : 8,
 				   hardship == HARDSHIP_HOLDER_DOWN ? 500 : 10);

@@ -1,5 +1,5 @@
 /* A list of names that fits in one message. */
-#include "sched/api/holder_list.h"
+#include "cli/store_copy/holder_list.h"
 
 #include <stdio.h>
 #include <string.h>
