@@ -151,11 +151,11 @@ def upload_changes(transport: Transport, paths: list[str]) -> str:
     return result.stdout.strip() if result.returncode == 0 else ""
 
 
-def receive(transport: Transport, path: str, out: IO[bytes]) -> str:
+def receive(transport: Transport, path: str, out: IO[bytes], headers: dict[str, str]) -> str:
     """Returns the receipt, if there is one."""
     out.seek(0)
     out.truncate()
-    with transport.open("GET", path) as response:
+    with transport.open("GET", path, headers=headers) as response:
         while part := response.read(PART_SIZE):
             try:
                 out.write(part)
@@ -169,11 +169,16 @@ def receive(transport: Transport, path: str, out: IO[bytes]) -> str:
     return str(receipt)
 
 
-def download(transport: Transport, path: str, out: IO[bytes]) -> str:
-    """Store the archive in `out`. Returns the receipt for confirming the results, if this client may do so."""
+def download(transport: Transport, path: str, out: IO[bytes], will_confirm: bool) -> str:
+    """Store the archive in `out`. Returns the receipt for confirming the results, if this client may do so.
+
+    Unless the caller will confirm what it has stored, the download begins the term of a read.
+    """
+    headers = {"Witan-Will-Confirm": "true"} if will_confirm else {}
+
     def receive_with_warnings() -> str:
         try:
-            return receive(transport, f"{path}?warnings=true&confirm=false", out)
+            return receive(transport, f"{path}?warnings=true&confirm=false", out, headers)
         except Interrupted:
             explain_interruption(transport, path)
             raise

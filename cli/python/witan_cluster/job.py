@@ -124,9 +124,9 @@ class Job:
         return output.follow(self._transport, self._path, self.id)
 
     @contextmanager
-    def _results(self) -> Iterator[tuple[tarfile.TarFile, list[dict[str, str]], str]]:
+    def _results(self, will_confirm: bool = True) -> Iterator[tuple[tarfile.TarFile, list[dict[str, str]], str]]:
         with tempfile.SpooledTemporaryFile(files.PART_SIZE) as content:
-            receipt = files.download(self._transport, f"{self._path}/files", content)
+            receipt = files.download(self._transport, f"{self._path}/files", content, will_confirm)
             try:
                 with files.ResultsReader(fileobj=content) as archive:
                     yield archive, files.list_losses(archive), receipt
@@ -201,11 +201,11 @@ class Job:
         return entry
 
     def read(self, name: str) -> bytes:
-        """The content of one result file. The cluster keeps the results.
+        """The content of one result file. The cluster keeps the results for seven more days.
 
         It is the last step's or task's, and a warning names the others. Raises WitanError if elements' versions differ.
         """
-        with self._results() as (archive, losses, _):
+        with self._results(will_confirm=False) as (archive, losses, _):
             raise_if_replaced(losses, name)
             raise_for(losses, ("missing",))  # what is left may be from an earlier step or attempt
             entry = self._find_file(archive, losses, name)

@@ -9,10 +9,11 @@
 #include "sched/api/results_reader.h"
 
 /* The last entry, if there are losses. The entries of jobs have no owner. */
-#define REPORT_NAME     "witan-warnings.json"
-#define REPORT_OWNER    "witan"
-#define RECEIPT_HEADER  "Witan-Receipt"
-#define WARNINGS_ADVICE "; add warnings=true to get the files that exist"
+#define REPORT_NAME         "witan-warnings.json"
+#define REPORT_OWNER        "witan"
+#define RECEIPT_HEADER      "Witan-Receipt"
+#define WILL_CONFIRM_HEADER "Witan-Will-Confirm"
+#define WARNINGS_ADVICE     "; add warnings=true to get the files that exist"
 /* Names that a download compares. Few downloads at a time get the large limit, at about 30 MiB. */
 #define NAMES_LARGE         200000u
 #define NAMES_SMALL         4000u
@@ -72,6 +73,7 @@ static void add_warning(void *context, const struct result_loss *loss)
 {
 	struct results_call *r = context;
 
+	r->must_not_confirm = r->must_not_confirm || loss->kind == LOSS_UNCHECKED;
 	if (!r->warnings) {
 		if (loss_kind_is_failure(loss->kind) && !r->failure.s[0])
 			snprintf(r->failure.s, sizeof(r->failure.s), "%s", loss->message);
@@ -434,7 +436,10 @@ static bool reports_read(const struct api_call *call)
 	/* UPGRADE_FROM(0.6.0): at its level, the director would take this read for a confirmation. */
 	if (kind_of_read(call) == RESULTS_UNCONFIRMED && !r->page.records_reads)
 		return false;
-	return r->receipt != 0 && !r->is_dry_run && !r->must_not_confirm;
+	/* If such a client does not confirm, it has not stored everything. */
+	if (exchange_header(call->x, WILL_CONFIRM_HEADER))
+		return false;
+	return r->receipt != 0 && !r->is_dry_run && !r->must_not_confirm && r->omitted_count == 0;
 }
 
 static void end_stream(struct api_call *call)

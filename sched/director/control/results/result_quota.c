@@ -17,7 +17,7 @@
 #include "sched/director/placement/result_room.h"
 #include "sched/job/records/codec.h"
 
-/* In a state that is nearly full, the records of an owner's promised results may take a quarter of
+/* In a state that is nearly full, the records of an owner's needed results may take a quarter of
  * the room that those of other owners leave. Other records leave the history by themselves, or belong
  * to jobs that must be able to run.
  *
@@ -182,8 +182,18 @@ static void add_record(struct record_tally *tally, const struct job_entry *entry
 	tally->bytes += entry->record_size;
 }
 
+/* Elements leave the history in order, so a needed one also keeps the confirmed ones behind it. */
+static bool is_kept_for_owner(const struct director *d, const struct job_entry *entry)
+{
+	const struct array_state *array = job_index_parent_array(&d->jobs, entry);
+
+	if (file_need(d, entry, FILE_RESULTS).for_owner)
+		return true;
+	return array && array->entry && file_need(d, array->entry, FILE_RESULTS).for_owner;
+}
+
 /* The caller frees `owners`. */
-static struct record_tally count_promised_records(const struct director *d)
+static struct record_tally count_needed_records(const struct director *d)
 {
 	const struct job_order *order = &d->jobs.order;
 	struct record_tally tally = {0};
@@ -191,7 +201,7 @@ static struct record_tally count_promised_records(const struct director *d)
 	for (uint32_t i = 0; i < order->count; i++) {
 		const struct job_entry *entry = order->slots[i].entry;
 
-		if (entry && file_need(d, entry, FILE_RESULTS).for_owner)
+		if (entry && is_kept_for_owner(d, entry))
 			add_record(&tally, entry);
 	}
 	return tally;
@@ -228,7 +238,7 @@ static void find_full_records(struct director *d, bool is_state_nearly_full)
 	struct record_tally full = {0};
 
 	if (is_state_nearly_full)
-		full = count_promised_records(d);
+		full = count_needed_records(d);
 	keep_full_owners(d, &full);
 	bool has_changed = full.count != table->full_record_count;
 
