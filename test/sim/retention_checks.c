@@ -72,6 +72,7 @@ static void count_dependent(struct sim *s, const struct user_job *job)
 static void check_had_quota(struct sim *s, int number, const struct job *record)
 {
 	uint64_t own = 0, total = 0;
+	bool is_known_owner = false; /* the director looks for those with results once a second */
 
 	for (int other = 0; other < history.job_count; other++) {
 		const struct user_job *job = &history.jobs[other];
@@ -85,10 +86,14 @@ static void check_had_quota(struct sim *s, int number, const struct job *record)
 			if (!id_equal(job->workers[i], record->worker))
 				continue;
 			total += size;
-			own += job->uid == history.jobs[number].uid ? size : 0;
+			if (job->uid != history.jobs[number].uid)
+				continue;
+			own += size;
+			if (WALL_BASE_US + job->ended_us + 3 * SECOND_US < record->assigned_us)
+				is_known_owner = true;
 		}
 	}
-	if (own >= OWNER_QUOTA || total >= TOTAL_QUOTA)
+	if (own >= OWNER_QUOTA || (total >= TOTAL_QUOTA && is_known_owner))
 		history_fail(s, "new jobs wait while the quota is full", number,
 			     own >= OWNER_QUOTA ? "its owner's was" : "its worker's was");
 }
@@ -445,8 +450,10 @@ static bool names_owner_with_results(const struct sim *s, const struct problem *
 {
 	const uint32_t uids[] = {ADMIN_UID, FIRST_UID, FIRST_UID + 1};
 
+	if (!may_hold_results(s, waiting_uid))
+		return false; /* nobody waits only for others' results */
 	if (strstr(problem->detail, "the owner's"))
-		return may_hold_results(s, waiting_uid);
+		return true;
 	for (size_t i = 0; i < sizeof(uids) / sizeof(*uids); i++) {
 		if (names_owner(problem->detail, uids[i]) && may_hold_results(s, uids[i])) {
 			events_seen[SEEN_NAMED_OTHER] += uids[i] != waiting_uid;

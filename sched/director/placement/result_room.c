@@ -26,7 +26,7 @@ enum result_shortage result_room_check(const struct worker_table *table,
 	if (worker->admits_dependents &&
 	    (flow->job_class->required_capabilities & NEEDS_ROOM_AS_DEPENDENT))
 		return SHORTAGE_NONE;
-	if (worker->results_are_full)
+	if (worker->results_are_full && !flow->submitter->owner->may_use_full_workers)
 		return SHORTAGE_WORKER_QUOTA;
 	for (uint32_t i = 0; i < FULL_OWNERS_MAX; i++)
 		if (worker->full_owners[i] == flow->submitter->owner->key_hash)

@@ -78,6 +78,14 @@ static void find_shortages(struct director *d)
 	d->result_quota->has_shortage = has_full_worker || has_full_owner;
 }
 
+static void admit_owners_to_full_workers(struct director *d, bool admits)
+{
+	const struct owner_table *owners = &d->jobs.fair_queue.owners;
+
+	for (uint32_t i = 0; i < owners->count; i++)
+		owners->entries[i]->may_use_full_workers = admits;
+}
+
 void result_quota_set_room(struct director *d, struct worker_entry *worker,
 			   const struct result_room *room)
 {
@@ -97,65 +105,13 @@ void result_quota_set_room(struct director *d, struct worker_entry *worker,
 		worker->full_owners[i] = hash;
 	}
 	has_changed = has_changed || is_full != worker->results_are_full;
+	if (is_full && !worker->results_are_full) /* until the next check */
+		admit_owners_to_full_workers(d, false);
 	worker->results_are_full = is_full;
 	if (!has_changed)
 		return;
 	find_shortages(d);
 	d->workers.version++;
-}
-
-/* The position of the worker's item in `largest`, or where it belongs. */
-static uint32_t largest_position(const struct result_quota_state *state, struct id worker)
-{
-	uint32_t i;
-
-	LOWER_BOUND(i, 0, state->largest_count, id_compare(&state->largest[i].worker, &worker) < 0);
-	return i;
-}
-
-static void consider_as_largest(struct director *d, const struct job_entry *entry)
-{
-	struct result_quota_state *state = d->result_quota;
-	const struct worker_entry *worker = worker_table_find(&d->workers, entry->worker_id);
-	struct job job;
-
-	if (!worker || !worker->results_are_full || !result_retention_uses_quota(d, entry) ||
-	    txn_read_job(d, entry, &job) != OK)
-		return;
-	/* Such results may be outside the quota, so any others come first. */
-	const bool may_not_count = result_terms_expect_no_fetch(d, entry) || entry->has_copy;
-	const struct largest_result result = {worker->id, entry->id,
-					      may_not_count ? 0 : job.results.bytes};
-	const uint32_t i = largest_position(state, worker->id);
-
-	if (i == state->largest_count || !id_equal(state->largest[i].worker, worker->id)) {
-		GROW(state->largest, state->largest_capacity, state->largest_count + 1, 8);
-		INSERT_AT(state->largest, state->largest_count, i, result);
-	} else if (result.bytes > state->largest[i].bytes) {
-		state->largest[i] = result;
-	}
-}
-
-static void find_largest_results(struct director *d)
-{
-	d->result_quota->largest_count = 0;
-	for (uint32_t i = 0; d->result_quota->has_shortage && i < d->jobs.order.count; i++) {
-		const struct job_entry *entry = d->jobs.order.slots[i].entry;
-
-		if (entry && entry->ended)
-			consider_as_largest(d, entry);
-	}
-}
-
-/* Returns false if it is not known yet. */
-static bool read_largest(const struct director *d, const struct worker_entry *worker,
-			 struct job *out)
-{
-	const struct result_quota_state *state = d->result_quota;
-	const uint32_t i = largest_position(state, worker->id);
-
-	return i < state->largest_count && id_equal(state->largest[i].worker, worker->id) &&
-	       job_record_read(d->map, state->largest[i].job, out);
 }
 
 /* --- The state --- */
@@ -249,6 +205,99 @@ static void find_full_records(struct director *d, bool is_state_nearly_full)
 	table->full_record_count = full.count;
 	if (has_changed)
 		table->version++;
+}
+
+/* --- Workers whose whole quota is full --- */
+
+/* The position of the worker's item in `largest`, or where it belongs. */
+static uint32_t largest_position(const struct result_quota_state *state, struct id worker)
+{
+	uint32_t i;
+
+	LOWER_BOUND(i, 0, state->largest_count, id_compare(&state->largest[i].worker, &worker) < 0);
+	return i;
+}
+
+static void consider_as_largest(struct director *d, const struct job_entry *entry)
+{
+	struct result_quota_state *state = d->result_quota;
+	struct largest_result result = {.worker = entry->worker_id, .job = entry->id};
+	const uint32_t i = largest_position(state, result.worker);
+	/* Such results may be outside the quota, so any others come first. */
+	const bool may_not_count = result_terms_expect_no_fetch(d, entry) || entry->has_copy;
+	struct job job;
+
+	if (!may_not_count && txn_read_job(d, entry, &job) == OK)
+		result.bytes = job.results.bytes;
+	if (i == state->largest_count || !id_equal(state->largest[i].worker, result.worker)) {
+		GROW(state->largest, state->largest_capacity, state->largest_count + 1, 8);
+		INSERT_AT(state->largest, state->largest_count, i, result);
+	} else if (result.bytes > state->largest[i].bytes) {
+		state->largest[i] = result;
+	}
+}
+
+/* A job with several archives may have some on any worker. */
+static void find_results_on_full_workers(struct director *d, struct record_tally *holders)
+{
+	d->result_quota->largest_count = 0;
+	for (uint32_t i = 0; i < d->jobs.order.count; i++) {
+		const struct job_entry *entry = d->jobs.order.slots[i].entry;
+
+		if (!entry || !entry->ended || job_index_as_array(&d->jobs, entry))
+			continue;
+		const struct worker_entry *worker =
+			worker_table_find(&d->workers, entry->worker_id);
+		const bool is_full = worker && worker->results_are_full;
+
+		if ((!is_full && results_are_in_last_attempt(entry)) ||
+		    !result_retention_uses_quota(d, entry))
+			continue;
+		add_record(holders, entry);
+		if (is_full)
+			consider_as_largest(d, entry);
+	}
+}
+
+static bool has_owner(const struct record_tally *tally, uint32_t hash)
+{
+	uint32_t i;
+
+	LOWER_BOUND(i, 0, tally->count, tally->owners[i].owner_hash < hash);
+	return i < tally->count && tally->owners[i].owner_hash == hash;
+}
+
+/* Results do not expire, so those of absent owners must not stop everybody for good. An owner who has
+ * none on the full workers can still start jobs there, and go on by fetching their results. */
+static void check_full_workers(struct director *d)
+{
+	const struct owner_table *owners = &d->jobs.fair_queue.owners;
+	struct record_tally holders = {0};
+
+	if (!d->result_quota->has_shortage)
+		return;
+	find_results_on_full_workers(d, &holders);
+	for (uint32_t i = 0; i < owners->count; i++) {
+		struct owner_entry *owner = owners->entries[i];
+		const bool admits =
+			d->result_quota->largest_count > 0 && !has_owner(&holders, owner->key_hash);
+
+		if (admits != owner->may_use_full_workers)
+			d->workers.version++;
+		owner->may_use_full_workers = admits;
+	}
+	free(holders.owners);
+}
+
+/* Returns false if it is not known yet. */
+static bool read_largest(const struct director *d, const struct worker_entry *worker,
+			 struct job *out)
+{
+	const struct result_quota_state *state = d->result_quota;
+	const uint32_t i = largest_position(state, worker->id);
+
+	return i < state->largest_count && id_equal(state->largest[i].worker, worker->id) &&
+	       job_record_read(d->map, state->largest[i].job, out);
 }
 
 /* --- Waiting --- */
@@ -498,7 +547,7 @@ void result_quota_turn(struct director *d, bool is_state_nearly_full)
 	d->result_quota->next_check_us = d->now_us + PAUSE_US + d->jobs.count * PAUSE_PER_JOB_US;
 	find_full_records(d, is_state_nearly_full);
 	find_shortages(d); /* a full worker may have been removed */
-	find_largest_results(d);
+	check_full_workers(d);
 	for (uint32_t i = 1; i < d->jobs.arrays.capacity && txn_has_capacity(d); i++)
 		fail_if_blocked(d, d->jobs.arrays.slots[i]);
 }
