@@ -99,10 +99,8 @@ void model_end(int job, enum model_outcome outcome, double now)
 	ended->has_ended = true;
 	ended->outcome = outcome;
 	ended->term = (struct term){now, keep_s};
-	if (ended->input == MODEL_NO_INPUT || outcome != MODEL_SUCCEEDED)
-		return;
-	model_read(ended->input, ended->owner, MODEL_READ_UNCONFIRMED, now);
-	model_download(ended->input, ended->owner, ended->takes_all_files);
+	if (ended->input != MODEL_NO_INPUT && outcome == MODEL_SUCCEEDED)
+		model_download(ended->input, ended->owner, ended->takes_all_files);
 }
 
 void model_retry(int job)

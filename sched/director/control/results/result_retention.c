@@ -561,21 +561,14 @@ static bool release_input(struct director *d, const struct job *dependent,
 	if (!has_received_inputs(dependent))
 		return true;
 	const bool took_all_files = input->path.len == 0;
-	const bool begins_term = result_terms_change_with_read(d, entry, RESULTS_UNCONFIRMED);
 
-	if ((took_all_files || begins_term) && !may_stage(d, entry))
+	if (took_all_files && !may_stage(d, entry))
 		return false;
-	const bool is_owner =
-		txn_read_job(d, entry, &job) == OK &&
-		strcmp(OWNER_OF(d->map, &job).key, OWNER_OF(d->map, dependent).key) == 0;
-
-	if (is_owner && took_all_files) {
+	if (took_all_files && txn_read_job(d, entry, &job) == OK &&
+	    strcmp(OWNER_OF(d->map, &job).key, OWNER_OF(d->map, dependent).key) == 0)
 		(void)result_retention_stage(d, entry, &job, RESULTS_CONFIRMED);
-		return true;
-	}
-	notify_of_delivery(d, entry);
-	if (is_owner && begins_term)
-		(void)result_terms_stage_read(d, entry, &job, RESULTS_UNCONFIRMED);
+	else
+		notify_of_delivery(d, entry);
 	return true;
 }
 
