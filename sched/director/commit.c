@@ -14,6 +14,7 @@
 #include "sched/director/control/results/inputs.h"
 #include "sched/director/control/results/result_copies.h"
 #include "sched/director/control/results/result_retention.h"
+#include "sched/director/control/results/spare_copies.h"
 #include "sched/director/control/role/failover.h"
 #include "sched/director/control/txn.h"
 #include "sched/director/control/workers/announce.h"
@@ -118,6 +119,7 @@ static void complete_batch(struct director *d, struct pending_batch *batch, uint
 		dependencies_job_committed(d, entry);
 		inputs_job_committed(d, entry);
 		result_copies_job_committed(d, entry);
+		spare_copies_job_committed(d, entry);
 		result_retention_job_committed(d, entry);
 		arrays_job_committed(d, entry);
 		job_timers_job_committed(d, entry);

@@ -341,10 +341,18 @@ void scan_turn(struct transfer *t);
 bool scan_has_seen(const struct transfer *t, uint64_t time_us);
 /* Shorten the pause before the next scan, because a refusal waits for it. */
 void scan_soon(struct transfer *t);
-/* Begin another scan without a pause. It is awaited until it has ended. */
-void scan_await(struct transfer *t);
-bool scan_is_awaited(const struct transfer *t);
 uint64_t scan_deadline_us(const struct transfer *t);
+
+/* Begin another scan without a pause. It is awaited until it has ended. */
+static inline void scan_await(struct transfer *t)
+{
+	t->scan.is_next_awaited = true;
+}
+
+static inline bool scan_is_awaited(const struct transfer *t)
+{
+	return t->scan.is_next_awaited || t->scan.is_current_awaited;
+}
 
 /* --- ledger.c: the holders of pinned blobs --- */
 void ledger_open(struct transfer *t);

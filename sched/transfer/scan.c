@@ -126,16 +126,6 @@ void scan_soon(struct transfer *t)
 	t->scan.next_us = min_u64(t->scan.next_us, t->scan.started_us + RETRY_US);
 }
 
-void scan_await(struct transfer *t)
-{
-	t->scan.is_next_awaited = true;
-}
-
-bool scan_is_awaited(const struct transfer *t)
-{
-	return t->scan.is_next_awaited || t->scan.is_current_awaited;
-}
-
 bool scan_has_seen(const struct transfer *t, uint64_t time_us)
 {
 	const bool is_idle = !t->scan.running && scan_deadline_us(t) == UINT64_MAX;

@@ -37,6 +37,7 @@ static struct file_need need_of_results(const struct director *d, const struct j
 	else if (!need.for_owner && !need.for_dependent)
 		need.verdict = FILE_CACHE;
 	need.is_pinned = are_results_pinned(d, entry, &need);
+	need.is_spare = need.for_owner && !need.is_pinned && !job_index_as_array(&d->jobs, entry);
 	return need;
 }
 

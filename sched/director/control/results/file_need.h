@@ -29,6 +29,7 @@ struct file_need {
 	/* The schedulers are to have a copy, and not to evict it. With `replicate`, that lasts while
 	 * the job is in the history, even if the file is cache. */
 	bool is_pinned;
+	bool is_spare; /* otherwise they are to have a copy that yields to uploads (spare_copies.h) */
 };
 
 /* For a job, an element or an array. */

@@ -8,7 +8,6 @@
 #include "sched/director/control/results/checkpoints.h"
 #include "sched/director/control/results/result_originals.h"
 #include "sched/director/control/results/result_retention.h"
-#include "sched/director/control/results/spare_copies.h"
 #include "sched/director/control/role/standbys.h"
 #include "sched/director/control/txn.h"
 #include "sched/job/arrays/row_files.h"
@@ -80,7 +79,7 @@ static enum move_state state_of_source(const struct search *search, const struct
 	if (is_stored(&copy))
 		return MOVE_DONE;
 	const bool awaits_pin = copy.is_spare && copy_state_is_stored(copy.state) &&
-				spare_copies_are_wanted(search->d, entry) &&
+				file_need(search->d, entry, FILE_RESULTS).is_spare &&
 				!worker_entry_is_live(search->node);
 
 	return awaits_pin ? MOVE_PENDING : MOVE_NOT_BEGUN;

@@ -1,6 +1,5 @@
 /* Queues and runs the tasks that copy result archives, and stages the records of their outcomes. */
 #include "sched/director/control/results/result_copies.h"
-#include "sched/director/control/results/spare_copies.h"
 
 #include <stdlib.h>
 
@@ -121,7 +120,8 @@ static bool copy_is_due_for_release(const struct director *d, const struct job_e
 	if (awaits_commit(entry))
 		return false;
 	if (copy->is_spare)
-		return !spare_copies_are_wanted(d, entry) && !copy_is_kept(d, entry, copy->attempt);
+		return !file_need(d, entry, FILE_RESULTS).is_spare &&
+		       !copy_is_kept(d, entry, copy->attempt);
 	return copy->needed && (copy_is_evictable(entry) || !copy_is_kept(d, entry, copy->attempt));
 }
 
@@ -224,7 +224,6 @@ void result_copies_job_committed(struct director *d, struct job_entry *entry)
 			state->tasks[i] = state->tasks[--state->task_count];
 	}
 	queue_if_needed(d, entry);
-	spare_copies_job_committed(d, entry);
 	if (checkpoints_need_pin(d, entry))
 		result_copies_queue_checkpoint(d, entry, CHECKPOINT_LATER_TRY);
 	if (entry->has_checkpoint_holder)

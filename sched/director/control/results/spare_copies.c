@@ -41,14 +41,10 @@ struct spare_copies_state {
 	uint32_t task_count;
 };
 
-bool spare_copies_are_wanted(const struct director *d, const struct job_entry *entry)
+static bool is_wanted(const struct director *d, const struct job_entry *entry)
 {
-	if (!entry || !entry->ended || entry->results_fate == RESULTS_ABSENT ||
-	    job_index_as_array(&d->jobs, entry))
-		return false;
-	const struct file_need need = file_need(d, entry, FILE_RESULTS);
-
-	return need.verdict == FILE_NEEDED && !need.is_pinned;
+	return entry && entry->ended && entry->results_fate != RESULTS_ABSENT &&
+	       file_need(d, entry, FILE_RESULTS).is_spare;
 }
 
 static void schedule_pass(struct director *d, uint64_t delay_us)
@@ -66,7 +62,7 @@ static void spare_copies_start(struct director *d)
 
 void spare_copies_job_committed(struct director *d, const struct job_entry *entry)
 {
-	if (d->spare_copies->next_pass_us == UINT64_MAX && spare_copies_are_wanted(d, entry))
+	if (d->spare_copies->next_pass_us == UINT64_MAX && is_wanted(d, entry))
 		schedule_pass(d, PAUSE_US);
 }
 
@@ -171,7 +167,7 @@ static bool start_tasks(struct director *d, const struct job_entry *entry)
 	struct result_source sources[STEPS_MAX];
 	struct job job;
 
-	if (!spare_copies_are_wanted(d, entry))
+	if (!is_wanted(d, entry))
 		return true;
 	pass->result_count += pass->source == 0;
 	if (!job_entry_is_committed(entry) || txn_read_job(d, entry, &job) != OK)
@@ -267,7 +263,7 @@ static bool run_task(struct director *d, struct copy_task *task, copy_lookup *lo
 {
 	const struct job_entry *entry = job_index_find(&d->jobs, task->copy.attempt.job);
 
-	if (!d->serving || !spare_copies_are_wanted(d, entry))
+	if (!d->serving || !is_wanted(d, entry))
 		return false;
 	scheduler_records_enable(d);
 	task->worker_removed = worker_table_is_removed(&d->workers, task->copy.worker);

@@ -13,8 +13,6 @@
 
 extern const struct director_module spare_copies_module;
 
-/* Whether the job's results are needed, and their copy is up to this module. */
-bool spare_copies_are_wanted(const struct director *d, const struct job_entry *entry);
 void spare_copies_job_committed(struct director *d, const struct job_entry *entry);
 /* Call when somebody waits for copies to be pinned. */
 void spare_copies_check_soon(struct director *d);
