@@ -30,7 +30,8 @@ struct array_follower {
 	struct ordered_output ordered;
 	struct array_output output;
 	struct early_download *download; /* may be NULL */
-	uint32_t listed_end_count;       /* when the elements out of turn were last listed */
+	uint32_t earlier_end_count;      /* the count of the round before */
+	uint32_t unfound_count; /* of those ends, after the last listing; they never started */
 
 	/* The head has a connection of its own, whose poller goes on with the rounds. */
 	struct client head_client;
@@ -98,18 +99,24 @@ static int visit_batch(struct array_follower *f, const uint32_t *positions, uint
 	return EXIT_OK;
 }
 
-/* Elements that wait for those of another array start in any order. */
+/* The current count includes ends that have yet to commit, which the next round finds. */
+static uint32_t count_unfound_ends(const struct array_follower *f)
+{
+	const uint32_t found = f->rounds.ended_count;
+
+	return f->earlier_end_count > found ? f->earlier_end_count - found : 0;
+}
+
+/* An element starts out of turn if it has a higher priority, or waits for one of another array. Only a
+ * listing of all elements finds it, which is costly. */
 static int visit_out_of_turn(struct array_follower *f)
 {
 	const struct element_rounds *rounds = &f->rounds;
 	struct started_elements started;
 	uint32_t positions[PREFETCH_BATCH_MAX], count = 0, first;
 
-	if (rounds->ended_count >= rounds->counts.ended ||
-	    rounds->counts.ended == f->listed_end_count ||
-	    !job_array_at(&rounds->job.range, rounds->counts.started, &first))
+	if (!job_array_at(&rounds->job.range, rounds->counts.started, &first))
 		return EXIT_OK;
-	f->listed_end_count = rounds->counts.ended;
 	int code = started_elements_fetch(rounds->c, rounds->job.job, first, &started);
 
 	for (uint32_t i = 0; code == EXIT_OK && i < started.count; i++) {
@@ -137,7 +144,14 @@ static int visit_ended(struct array_follower *f)
 		if (code != EXIT_OK)
 			return code;
 	}
-	return f->output.is_closed ? EXIT_OK : visit_out_of_turn(f);
+	int code = EXIT_OK;
+
+	if (count_unfound_ends(f) > f->unfound_count && !f->output.is_closed) {
+		code = visit_out_of_turn(f);
+		f->unfound_count = count_unfound_ends(f);
+	}
+	f->earlier_end_count = f->rounds.counts.ended;
+	return code;
 }
 
 /* Output for which there was no room has to wait for the head, and so does the array. But the array must

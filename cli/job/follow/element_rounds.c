@@ -16,7 +16,9 @@
 #define REQUEST_TIMEOUT_MS 10000
 #define LEAVE_TIMEOUT_MS   1000
 #define PAUSE_MIN_MS       25u
-#define PAUSE_MAX_MS       400u
+/* While elements keep ending. The counts cost the director a forecast. */
+#define BUSY_PAUSE_MAX_MS 200u
+#define PAUSE_MAX_MS      400u
 
 void element_rounds_init(struct element_rounds *r, struct client *c, struct id job)
 {
@@ -287,7 +289,9 @@ uint32_t element_rounds_next_pause_ms(struct element_rounds *r)
 {
 	const bool has_found_end = r->ended_count > r->ended_before_round;
 
-	r->pause_ms = backoff_next(has_found_end ? 0 : r->pause_ms, PAUSE_MIN_MS, PAUSE_MAX_MS);
+	r->busy_pause_ms = backoff_next(r->busy_pause_ms, PAUSE_MIN_MS, BUSY_PAUSE_MAX_MS);
+	r->pause_ms = has_found_end ? r->busy_pause_ms
+				    : backoff_next(r->pause_ms, PAUSE_MIN_MS, PAUSE_MAX_MS);
 	return r->pause_ms;
 }
 

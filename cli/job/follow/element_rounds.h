@@ -35,7 +35,7 @@ struct element_rounds {
 	uint32_t ended_count, ended_before_round;
 	uint32_t first_open;    /* all before it have ended */
 	uint32_t next_position; /* in this round */
-	uint32_t pause_ms;
+	uint32_t pause_ms, busy_pause_ms;
 	bool confirms, takes_output;
 	uint32_t taken_count;   /* of so many ended elements, the output has been taken */
 	uint32_t handled_count; /* so many ended elements have been confirmed, or cannot be */
@@ -56,7 +56,7 @@ uint32_t element_rounds_next_batch(struct element_rounds *r,
 				   uint32_t positions[PREFETCH_BATCH_MAX]);
 void element_rounds_mark_ended(struct element_rounds *r, uint32_t position);
 bool element_rounds_has_ended(const struct element_rounds *r, uint32_t position);
-/* After a round. The pause doubles while no element ends. */
+/* After a round. The first pauses are short, and they get longer while no element ends. */
 uint32_t element_rounds_next_pause_ms(struct element_rounds *r);
 /* Returns early if the job ends. */
 void element_rounds_wait(const struct element_rounds *r, uint32_t pause_ms);
