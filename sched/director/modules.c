@@ -178,6 +178,7 @@ static const struct row {
 	/* After access_records, whose staged changes it reads. */
 	{&limit_records_module, TURN_SCHEDULING, 240},
 	{&share_records_module, TURN_SCHEDULING, 280},
+	{&stored_running_time_module, TURN_SCHEDULING, NO_RANK},
 	{&stored_pauses_module, TURN_SCHEDULING, NO_RANK},
 	{&job_timers_module, TURN_SCHEDULING, 80},
 	{&shortage_waits_module, TURN_SCHEDULING, 85},

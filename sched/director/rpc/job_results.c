@@ -223,6 +223,18 @@ static void confirm(struct director *d, struct job_entry *entry, struct job *job
 		reply_ok(reply, d->outbox);
 }
 
+static void record_read(struct director *d, struct job_entry *entry, struct job *job,
+			enum results_read read, const struct reply_target *reply)
+{
+	if (results_fate(d, entry) != RESULTS_UNCLAIMED ||
+	    !result_terms_change_with_read(d, entry, read)) {
+		reply_ok(reply, d->outbox);
+		return;
+	}
+	result_terms_begin_with_read(d, job, read);
+	reply_ok_on_commit(txn_stage_job(d, entry, job), reply);
+}
+
 void rpc_handle_results_confirm(struct director *d, const struct rpc_request *request,
 				const struct reply_target *reply)
 {
@@ -241,10 +253,8 @@ void rpc_handle_results_confirm(struct director *d, const struct rpc_request *re
 		reply_conflict(d, reply, "the job has run again since that download");
 	else if (args.read == RESULTS_STORED || schema_upgrade_committed(d) < SCHEMA_TERMS)
 		confirm(d, entry, &job, reply);
-	else if (result_terms_change_with_read(d, entry, args.read))
-		reply_ok_on_commit(result_terms_stage_read(d, entry, &job, args.read), reply);
 	else
-		reply_ok(reply, d->outbox);
+		record_read(d, entry, &job, args.read, reply);
 }
 
 static bool has_dependents(const struct director *d, const struct job_entry *entry)

@@ -8,9 +8,9 @@
 #include "core/base/grow.h"
 #include "core/base/minmax.h"
 #include "sched/director/control/context.h"
+#include "sched/director/control/results/checkpoints.h"
 #include "sched/director/control/results/file_need.h"
 #include "sched/director/control/results/result_originals.h"
-#include "sched/director/control/results/result_retention.h"
 #include "sched/director/control/results/result_terms.h"
 #include "sched/director/control/txn.h"
 #include "sched/director/placement/placement.h"
@@ -237,6 +237,14 @@ static void consider_as_largest(struct director *d, const struct job_entry *entr
 	}
 }
 
+/* A worker also keeps a confirmed archive until the schedulers have its pinned copy. */
+static bool may_use_quota(const struct director *d, const struct job_entry *entry)
+{
+	const struct file_need need = file_need(d, entry, FILE_RESULTS);
+
+	return need.verdict == FILE_NEEDED || need.is_pinned || checkpoints_is_held(d, entry);
+}
+
 /* A job with several archives may have some on any worker. */
 static void find_results_on_full_workers(struct director *d, struct record_tally *holders)
 {
@@ -250,8 +258,7 @@ static void find_results_on_full_workers(struct director *d, struct record_tally
 			worker_table_find(&d->workers, entry->worker_id);
 		const bool is_full = worker && worker->results_are_full;
 
-		if ((!is_full && results_are_in_last_attempt(entry)) ||
-		    !result_retention_uses_quota(d, entry))
+		if ((!is_full && results_are_in_last_attempt(entry)) || !may_use_quota(d, entry))
 			continue;
 		add_record(holders, entry);
 		if (is_full)

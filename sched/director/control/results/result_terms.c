@@ -4,11 +4,9 @@
 #include "core/base/clock_step.h"
 #include "core/base/minmax.h"
 #include "sched/director/control/context.h"
-#include "sched/director/control/results/result_records.h"
 #include "sched/director/control/role/running_time.h"
 #include "sched/director/control/role/schema_upgrade.h"
 #include "sched/director/control/role/wall_clock.h"
-#include "sched/director/control/txn.h"
 
 /* --- Ends --- */
 
@@ -138,7 +136,7 @@ bool result_terms_change_with_read(const struct director *d, const struct job_en
 {
 	const uint64_t until_us = result_terms_end_us(d, entry);
 
-	if (!records_terms(d) || results_fate(d, entry) != RESULTS_UNCLAIMED)
+	if (!records_terms(d))
 		return false;
 	if (read == RESULTS_UNCONFIRMED) /* it does not shorten a longer output_keep_s */
 		return until_us == UINT64_MAX;
@@ -146,11 +144,9 @@ bool result_terms_change_with_read(const struct director *d, const struct job_en
 	return running_time_us(d) + read_term_us(read) + SECOND_US < until_us;
 }
 
-struct pending_batch *result_terms_stage_read(struct director *d, struct job_entry *entry,
-					      struct job *job, enum results_read read)
+void result_terms_begin_with_read(struct director *d, struct job *job, enum results_read read)
 {
-	must(entry->ended);
+	must(job_state_is_ended(job->state));
 	job->results.until_us = running_time_stamp(d) + read_term_us(read);
 	job->results.was_read = true;
-	return txn_stage_job(d, entry, job);
 }

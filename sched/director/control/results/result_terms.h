@@ -23,12 +23,11 @@ struct director;
 /* Call with each record that is staged. Returns `job`, or `copy` if its term begins or is void. */
 const struct job *result_terms_observe(struct director *d, const struct job_entry *entry,
 				       const struct job *job, struct job *copy);
-/* Whether a read of the results by their owner would begin a term. */
+/* Whether a read of unconfirmed results by their owner would begin a term. */
 bool result_terms_change_with_read(const struct director *d, const struct job_entry *entry,
 				   enum results_read read);
-/* Begin that term. The entry must be committed. */
-struct pending_batch *result_terms_stage_read(struct director *d, struct job_entry *entry,
-					      struct job *job, enum results_read read);
+/* Add that term to the record, which the caller then stages. */
+void result_terms_begin_with_read(struct director *d, struct job *job, enum results_read read);
 
 /* When the first term of a job, an element or an array ends, in running time; UINT64_MAX for none. */
 uint64_t result_terms_end_us(const struct director *d, const struct job_entry *entry);

@@ -6,9 +6,8 @@
 #include "core/base/clock_step.h"
 #include "core/base/minmax.h"
 #include "sched/director/control/context.h"
-#include "sched/director/control/role/failover.h"
 #include "sched/director/control/role/schema_upgrade.h"
-#include "sched/director/control/txn.h"
+#include "sched/director/control/stamps.h"
 #include "sched/job/records/running_time_record.h"
 
 /* The monotonic clock includes a suspension of the machine, which shows as a gap between turns. */
@@ -98,30 +97,29 @@ static bool has_terms(const struct director *d)
 	return d->running_time->stored_us < d->jobs.last_term_us;
 }
 
-static bool may_store(const struct director *d)
-{
-	return schema_upgrade_committed(d) >= SCHEMA_TERMS && txn_has_capacity(d) &&
-	       failover_may_commit(d);
-}
-
 static void running_time_turn(struct director *d)
 {
-	struct running_time_state *state = d->running_time;
-
-	state->time_us = running_time_us(d);
-	state->turn_us = d->now_us;
+	d->running_time->time_us = running_time_us(d);
+	d->running_time->turn_us = d->now_us;
 	update_lag(d);
-	if (has_terms(d) && may_store(d) && d->now_us >= state->next_store_us)
-		stage_record(d);
 }
 
 static uint64_t running_time_deadline_us(const struct director *d)
 {
-	const struct running_time_state *state = d->running_time;
+	return has_terms(d) ? d->running_time->turn_us + RUNNING_TIME_INTERVAL_US : UINT64_MAX;
+}
 
-	if (!has_terms(d))
+static uint64_t store_deadline_us(const struct director *d)
+{
+	if (!has_terms(d) || schema_upgrade_committed(d) < SCHEMA_TERMS)
 		return UINT64_MAX;
-	return may_store(d) ? state->next_store_us : state->turn_us + RUNNING_TIME_INTERVAL_US;
+	return d->running_time->next_store_us;
+}
+
+static void store_turn(struct director *d)
+{
+	if (d->now_us >= store_deadline_us(d))
+		stage_record(d);
 }
 
 const struct director_module running_time_module = {
@@ -129,4 +127,9 @@ const struct director_module running_time_module = {
 	.start = running_time_start,
 	.turn = running_time_turn,
 	.deadline_us = running_time_deadline_us,
+};
+
+const struct director_module stored_running_time_module = {
+	.turn = store_turn,
+	.deadline_us = store_deadline_us,
 };

@@ -15,7 +15,8 @@
 
 struct director;
 
-extern const struct director_module running_time_module;
+/* One advances the clock, and the other stores it when the director may commit. */
+extern const struct director_module running_time_module, stored_running_time_module;
 
 uint64_t running_time_us(const struct director *d);
 /* The same, for a record that is staged next. The clock is stored with it. Needs SCHEMA_TERMS. */
