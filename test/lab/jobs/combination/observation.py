@@ -118,9 +118,8 @@ def read_output(case, index, record, rows):
         for stream in places:
             path = f"{case.path(index)}/output?stream={stream}&step={row['step']}&attempt={row['attempt']}"
             try:
-                response = case.api.request("GET", path)
+                response = case.api.request("GET", path, may_have_gap=bool(case.job["max_output"]))
             except http.client.IncompleteRead as error:
-                case.require(case.job["max_output"], f"{stream} has a gap")
                 places[stream] += error.partial.decode() + "\n"
                 continue
             if response.status == 200:

@@ -56,12 +56,19 @@ class FailoverClient(api_client.Client):
         super().__init__(urls[0], ca, token)
         self.urls = urls
 
-    def request(self, *arguments, **options):
+    def request(self, *arguments, may_have_gap=False, **options):
+        """Output with a gap breaks off in the same way each time. With `may_have_gap`, that raises IncompleteRead."""
         urls = itertools.cycle(self.urls)
+        broken_transfers = set()
 
         def answer():
             try:
                 response = api_client.Client.request(self.using(url=next(urls)), *arguments, **options)
+            except http.client.IncompleteRead as error:
+                if may_have_gap and error.partial in broken_transfers:
+                    raise
+                broken_transfers.add(error.partial)
+                return None
             except (OSError, http.client.HTTPException):
                 return None
             return None if response.status in (429, 503) else response
