@@ -567,9 +567,11 @@ int download_results(struct client *c, const char *job, const char *directory)
 	const int code = download(&d, job);
 
 	c->interrupted = NULL;
+	const bool has_stage = download_stage_is_open(&stage);
+
 	if (d.is_complete && !d.may_lack_versions)
 		download_stage_remove(&stage);
-	else if (download_stage_is_open(&stage))
+	else if (has_stage)
 		download_stage_mention(stage.array);
 	download_stage_close(&stage);
 	archive_fetcher_fini(&fetcher);
@@ -579,7 +581,11 @@ int download_results(struct client *c, const char *job, const char *directory)
 		snprintf(advice, sizeof(advice),
 			 "`witan job fetch %.8s --results DIRECTORY` gets them all. ",
 			 d.confirmation.prefix);
-	if (d.may_lack_versions)
+	if (d.may_lack_versions && has_stage)
+		fail(EXIT_OK,
+		     "warning: this copy may lack some files, so keep that archive; `tar -x "
+		     "--backup=numbered` unpacks every version in it");
+	else if (d.may_lack_versions)
 		download_warn_unconfirmed(d.confirmation.prefix, advice);
 	else
 		download_confirm(c, &d.confirmation);

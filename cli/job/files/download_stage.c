@@ -145,12 +145,14 @@ bool download_stage_create(struct download_stage *stage)
 	return false;
 }
 
-bool download_stage_write(struct download_stage *stage, struct bytes entries)
+bool download_stage_write(struct download_stage *stage, struct bytes entries,
+			  uint64_t expected_size)
 {
 	const uint64_t size = stage->archives_size + entries.len;
 
 	if (stage->index.count + RESULT_SOURCES_MAX > STAGED_ARCHIVES_MAX ||
-	    !spare_room_exists(stage->archives_fd, size, size + entries.len)) {
+	    !spare_room_exists(stage->archives_fd, size,
+			       max_u64(size, expected_size) + entries.len)) {
 		errno = ENOSPC;
 		return false;
 	}
@@ -269,7 +271,9 @@ void download_stage_mention(struct id array)
 	set_path(&stage, ".");
 	if (access(stage.path, F_OK) == 0)
 		fail(EXIT_OK,
-		     "%s keeps the files that have arrived so far, which the cluster may no longer "
-		     "have; `witan job fetch %.8s` in this directory delivers them with the rest",
+		     "%s/" ARCHIVES_FILE " keeps the files that have arrived so far, which the "
+		     "cluster may no longer have. In this directory, `witan job fetch %.8s` "
+		     "delivers "
+		     "them with the rest; if this disk lacks room, add --to DIRECTORY",
 		     stage.path, id_text(array).s);
 }

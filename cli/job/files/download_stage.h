@@ -33,8 +33,10 @@ static inline bool download_stage_is_open(const struct download_stage *stage)
 
 /* In the current directory. Continues an earlier one, and fails if another command is writing there. */
 bool download_stage_create(struct download_stage *stage);
-/* Appends to the file of archives. Fails with ENOSPC before the merge would lack room. */
-bool download_stage_write(struct download_stage *stage, struct bytes entries);
+/* Appends to the file of archives. Fails with ENOSPC unless the disk would still have room for a merged
+ * download of `expected_size`, or at least of the stage's size. */
+bool download_stage_write(struct download_stage *stage, struct bytes entries,
+			  uint64_t expected_size);
 /* Lists what has been written. */
 void download_stage_add(struct download_stage *stage, const struct staged_archive *archive);
 /* Drops what has been written but not listed. */

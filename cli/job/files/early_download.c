@@ -7,6 +7,7 @@
 #include "cli/base/clock.h"
 #include "cli/base/fail.h"
 #include "cli/client/arguments.h"
+#include "core/base/backoff.h"
 #include "core/base/grow.h"
 #include "core/base/minmax.h"
 #include "sched/api/results_reader.h"
@@ -18,6 +19,10 @@
 #define SYNC_SPACING 4
 /* A batch is confirmed early once it has this size, so that the array can go on meanwhile. */
 #define UNSYNCED_BYTES_MAX (256u << 20)
+
+/* Before elements are tried again. Each try waits for an absent worker, and delays the others. */
+#define RETRY_PAUSE_MIN_MS 2000u
+#define RETRY_PAUSE_MAX_MS 120000u
 
 struct receipts {
 	struct element_receipt items[PREFETCH_BATCH_MAX];
@@ -40,6 +45,7 @@ void early_download_fini(struct early_download *e)
 	download_stage_close(&e->stage);
 	archive_fetcher_fini(&e->fetcher);
 	free(e->indexes);
+	free(e->deferred);
 }
 
 void early_download_add(struct early_download *e, uint32_t index)
@@ -50,14 +56,38 @@ void early_download_add(struct early_download *e, uint32_t index)
 	e->indexes[e->count++] = index;
 }
 
+bool early_download_is_idle(const struct early_download *e)
+{
+	return e->count + e->deferred_count == 0;
+}
+
 /* --- One element --- */
+
+static void defer(struct early_download *e, uint32_t index)
+{
+	if (e->deferred_count == 0) {
+		e->retry_pause_ms =
+			backoff_next(e->retry_pause_ms, RETRY_PAUSE_MIN_MS, RETRY_PAUSE_MAX_MS);
+		e->retry_ms = monotonic_ms() + e->retry_pause_ms;
+	}
+	GROW(e->deferred, e->deferred_capacity, e->deferred_count + 1, 64);
+	e->deferred[e->deferred_count++] = index;
+}
+
+/* Of the whole download, if the other elements are like these, and a tenth more. */
+static uint64_t expected_size(const struct early_download *e, const struct results_reader *reader)
+{
+	const uint64_t mean = (e->changed_size + reader->changed_size) / (e->staged_count + 1);
+	const uint64_t count = job_array_count(&e->rounds->job.range);
+
+	return min_u64(mean + mean / 10, (uint64_t)INT64_MAX / count) * count;
+}
 
 static bool write_entries(void *context, const struct results_reader *reader, struct bytes entries)
 {
 	struct early_download *e = context;
 
-	(void)reader;
-	if (!download_stage_write(&e->stage, entries))
+	if (!download_stage_write(&e->stage, entries, expected_size(e, reader)))
 		e->errnum = errno;
 	return e->errnum == 0;
 }
@@ -91,12 +121,16 @@ static bool stage_archive(struct early_download *e, const struct result_source *
 	archive.changed_size = reader.changed_size;
 	archive.lacks_unchanged =
 		RESULTS_HEADER_SIZE + archive.size + results_trailer().len < reader.archive_end;
+	if (client_is_retryable(code) && !results_reader_gives_up(&reader))
+		defer(e, source->index);
 	results_reader_fini(&reader);
-	if (code == EXIT_OK)
-		download_stage_add(&e->stage, &archive);
-	else
+	if (code != EXIT_OK) {
 		download_stage_discard(&e->stage);
-	return code == EXIT_OK;
+		return false;
+	}
+	download_stage_add(&e->stage, &archive);
+	e->changed_size += archive.changed_size;
+	return true;
 }
 
 /* Returns its receipt, or 0 unless all its archives are in the stage. */
@@ -107,9 +141,13 @@ static uint64_t stage_element(struct early_download *e, uint32_t index)
 	struct bytes body;
 
 	id_format(job_array_element_id(e->stage.array, index), request.prefix);
-	if (client_call(e->rounds->c, RPC_JOB_RESULTS, id_none,
-			ARGUMENTS(results_request_encode, &request), REQUEST_TIMEOUT_MS,
-			&body) != EXIT_OK)
+	const int code =
+		client_call(e->rounds->c, RPC_JOB_RESULTS, id_none,
+			    ARGUMENTS(results_request_encode, &request), REQUEST_TIMEOUT_MS, &body);
+
+	if (client_is_retryable(code))
+		defer(e, index);
+	if (code != EXIT_OK)
 		return 0;
 	if (results_page_decode(body, &page) != OK || page.receipt == 0 || page.count == 0)
 		return 0;
@@ -122,6 +160,7 @@ static uint64_t stage_element(struct early_download *e, uint32_t index)
 		if (!stage_archive(e, &page.sources[i], page.receipt))
 			return 0;
 	}
+	e->staged_count++;
 	return page.receipt;
 }
 
@@ -190,6 +229,12 @@ int early_download_run(struct early_download *e)
 {
 	int code = EXIT_OK;
 
+	if (e->deferred_count > 0 && monotonic_ms() >= e->retry_ms) {
+		archive_fetcher_forget_unreachable(&e->fetcher);
+		for (uint32_t i = 0; i < e->deferred_count; i++)
+			early_download_add(e, e->deferred[i]);
+		e->deferred_count = 0;
+	}
 	if (e->count == 0 || monotonic_ms() < e->due_ms)
 		return EXIT_OK;
 	if (!download_stage_is_open(&e->stage) && !download_stage_create(&e->stage))
@@ -199,6 +244,8 @@ int early_download_run(struct early_download *e)
 		code = stage_batch(e, e->indexes + i,
 				   (uint32_t)min_u64(e->count - i, PREFETCH_BATCH_MAX));
 	e->count = 0;
+	if (e->deferred_count == 0)
+		e->retry_pause_ms = 0;
 	if (e->errnum != 0)
 		give_up(e);
 	return code;

@@ -13,7 +13,13 @@ struct early_download {
 	uint32_t *indexes; /* of the elements that wait for the next batch */
 	uint32_t count, capacity;
 	int64_t due_ms;
-	int errnum; /* why the stage cannot be written; then nothing more is staged */
+	uint32_t *deferred; /* indexes whose worker or director was away */
+	uint32_t deferred_count, deferred_capacity;
+	uint32_t retry_pause_ms;
+	int64_t retry_ms;
+	uint32_t staged_count; /* of elements */
+	uint64_t changed_size; /* of their archives */
+	int errnum;            /* why the stage cannot be written; then nothing more is staged */
 };
 
 /* Tells the director to wait for the confirmations. The client must catch interrupts. */
@@ -21,6 +27,8 @@ void early_download_init(struct early_download *e, struct element_rounds *rounds
 void early_download_fini(struct early_download *e);
 /* For an element that has ended. */
 void early_download_add(struct early_download *e, uint32_t index);
+/* Whether every added element is confirmed, or cannot be. */
+bool early_download_is_idle(const struct early_download *e);
 /* Takes the added elements, unless it is too soon. Returns the exit code, with the message in the
  * client's `error`. */
 MUST_USE int early_download_run(struct early_download *e);

@@ -170,11 +170,13 @@ static int finish_round(struct array_follower *f)
 {
 	int code = f->output.ordered || f->download ? visit_ended(f) : EXIT_OK;
 
+	if (code == EXIT_OK && f->output.ordered)
+		code = array_output_check_retries(&f->output);
 	if (code == EXIT_OK && !has_output_left_behind(f))
 		element_rounds_mark_output_taken(&f->rounds);
 	if (code == EXIT_OK && f->download && !f->output.is_closed) {
 		code = early_download_run(f->download);
-		if (f->download->count == 0)
+		if (early_download_is_idle(f->download))
 			element_rounds_mark_handled(&f->rounds);
 	}
 	f->next_round_ms = monotonic_ms() + element_rounds_next_pause_ms(&f->rounds);
@@ -270,6 +272,8 @@ static bool should_follow_head(const struct array_follower *f, uint32_t earlier_
 {
 	const uint32_t head = f->ordered.head;
 
+	if (ordered_output_has(&f->ordered, head)) /* the next round checks it for a retry */
+		return false;
 	return f->output.ordered && head < f->rounds.counts.started &&
 	       head != f->unavailable_head &&
 	       (head == earlier_head || element_rounds_has_ended(&f->rounds, head));
@@ -328,10 +332,13 @@ static int take_all_output(struct array_follower *f)
 	int code = follow_while_running(f);
 
 	if (code == EXIT_OK && !f->output.is_closed)
+		code = array_output_check_retries(&f->output);
+	if (code == EXIT_OK && !f->output.is_closed)
 		code = array_output_take_in_order(&f->output, &f->rounds.job.range, UINT32_MAX,
 						  &unused);
-	if (code != EXIT_INTERRUPTED) { /* also what has arrived before a failure */
-		ordered_output_skip_to(&f->ordered, code == EXIT_OK ? UINT32_MAX : 0);
+	if (code != EXIT_INTERRUPTED) { /* after a failure, only up to the head */
+		if (code == EXIT_OK && !f->output.is_closed)
+			ordered_output_skip_to(&f->ordered, UINT32_MAX);
 		ordered_output_drain(&f->ordered);
 	}
 	f->output.is_closed = f->ordered.printer.closed;

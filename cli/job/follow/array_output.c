@@ -258,6 +258,9 @@ static int take_element(struct array_output *a, const struct batch_element *elem
 		return EXIT_OK; /* the array has ended without starting it */
 	const int code = array_output_follow(a, a->rounds->c, &options, element->position);
 
+	if (a->ordered && !job_status_succeeded(&element->status))
+		ordered_output_mark_provisional(a->ordered, element->position,
+						element->status.attempt);
 	return code == EXIT_ERROR ? count_if_forgotten(a, element->position) : code;
 }
 
@@ -304,6 +307,36 @@ int array_output_take_ended(struct array_output *a, const uint32_t *positions, u
 			code = take_element(a, element);
 	}
 	return code;
+}
+
+static uint32_t ended_attempt(const struct batch_element *element)
+{
+	if (is_forgotten(element))
+		return ATTEMPT_UNKNOWN;
+	return has_ended(element) ? element->status.attempt : ATTEMPT_NOT_ENDED;
+}
+
+int array_output_check_retries(struct array_output *a)
+{
+	const bool only_due = !a->rounds->counts.has_ended;
+	uint32_t positions[PREFETCH_BATCH_MAX], count;
+
+	while ((count = ordered_output_list_provisional(a->ordered, only_due, positions,
+							PREFETCH_BATCH_MAX)) > 0) {
+		AUTO_BATCH batch;
+		const int code = batch_open(&batch, a, positions, count);
+
+		if (code != EXIT_OK)
+			return code;
+		for (uint32_t i = 0; i < count; i++) {
+			/* Those behind one that runs again can still be retried too. */
+			if (only_due && positions[i] != a->ordered->head)
+				break;
+			ordered_output_settle(a->ordered, positions[i],
+					      ended_attempt(&batch.elements[i]));
+		}
+	}
+	return EXIT_OK;
 }
 
 /* --- In index order --- */

@@ -29,6 +29,9 @@ struct array_output array_output_of(struct element_rounds *rounds,
  * `ordered`, it also takes their output, if there is room. */
 MUST_USE int array_output_take_ended(struct array_output *a, const uint32_t *positions,
 				     uint32_t count);
+/* For the unsuccessful elements in `ordered` whose turn has come, or for all once the array has ended:
+ * drops the output of those that have been retried since, so that it is read again. */
+MUST_USE int array_output_check_retries(struct array_output *a);
 /* Follows one element with this client. Returns EXIT_ERROR if the director does not show it. */
 MUST_USE int array_output_follow(struct array_output *a, struct client *c,
 				 struct follow_options *options, uint32_t position);

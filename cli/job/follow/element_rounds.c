@@ -18,7 +18,10 @@
 #define PAUSE_MIN_MS       25u
 /* While elements keep ending. The counts cost the director a forecast. */
 #define BUSY_PAUSE_MAX_MS 200u
-#define PAUSE_MAX_MS      400u
+/* A round that had to visit many running elements is followed by a longer pause. */
+#define VAIN_VISITS_PER_MS 2u
+#define VAIN_PAUSE_MAX_MS  5000u
+#define PAUSE_MAX_MS       400u
 
 void element_rounds_init(struct element_rounds *r, struct client *c, struct id job)
 {
@@ -265,6 +268,7 @@ int element_rounds_begin(struct element_rounds *r)
 		r->first_open++;
 	r->next_position = r->first_open;
 	r->ended_before_round = r->ended_count;
+	r->visit_count = 0;
 	return EXIT_OK;
 }
 
@@ -282,6 +286,7 @@ uint32_t element_rounds_next_batch(struct element_rounds *r, uint32_t positions[
 	for (; r->next_position < r->counts.started && count < size; r->next_position++)
 		if (!element_rounds_has_ended(r, r->next_position))
 			positions[count++] = r->next_position;
+	r->visit_count += count;
 	return count;
 }
 
@@ -292,6 +297,11 @@ uint32_t element_rounds_next_pause_ms(struct element_rounds *r)
 	r->busy_pause_ms = backoff_next(r->busy_pause_ms, PAUSE_MIN_MS, BUSY_PAUSE_MAX_MS);
 	r->pause_ms = has_found_end ? r->busy_pause_ms
 				    : backoff_next(r->pause_ms, PAUSE_MIN_MS, PAUSE_MAX_MS);
+	const uint64_t found = r->ended_count - r->ended_before_round;
+	const uint64_t vain_ms =
+		(r->visit_count - min_u64(r->visit_count, found)) / VAIN_VISITS_PER_MS;
+
+	r->pause_ms = (uint32_t)max_u64(r->pause_ms, min_u64(vain_ms, VAIN_PAUSE_MAX_MS));
 	return r->pause_ms;
 }
 

@@ -35,6 +35,7 @@ struct element_rounds {
 	uint32_t ended_count, ended_before_round;
 	uint32_t first_open;    /* all before it have ended */
 	uint32_t next_position; /* in this round */
+	uint32_t visit_count;   /* likewise */
 	uint32_t pause_ms, busy_pause_ms;
 	bool confirms, takes_output;
 	uint32_t taken_count;   /* of so many ended elements, the output has been taken */

@@ -26,7 +26,8 @@
 
 struct output_segment {
 	uint32_t position;
-	uint32_t stream;
+	uint16_t stream;
+	bool is_provisional; /* of an end, whose `offset` is then the attempt */
 	uint64_t offset;
 	uint64_t size; /* 0 marks the end of an element behind the head */
 };
@@ -123,16 +124,68 @@ bool ordered_output_has(const struct ordered_output *o, uint32_t position)
 	return position < o->head || (last && last->size == 0);
 }
 
+static bool is_provisional(const struct ordered_output *o, uint32_t position)
+{
+	const struct output_segment *last = find_last(o, position);
+
+	return last && last->is_provisional;
+}
+
 void ordered_output_skip_to(struct ordered_output *o, uint32_t position)
 {
 	o->head = (uint32_t)max_u64(o->head, position);
-	while (o->head < UINT32_MAX && ordered_output_has(o, o->head))
+	while (o->head < UINT32_MAX && ordered_output_has(o, o->head) &&
+	       !is_provisional(o, o->head))
 		o->head++;
+}
+
+void ordered_output_mark_provisional(struct ordered_output *o, uint32_t position, uint32_t attempt)
+{
+	struct output_segment *end = find_last(o, position);
+
+	if (position <= o->head || !end || end->size > 0)
+		return;
+	end->is_provisional = true;
+	end->offset = attempt;
+}
+
+uint32_t ordered_output_list_provisional(const struct ordered_output *o, bool only_due,
+					 uint32_t *positions, uint32_t count_max)
+{
+	uint32_t next = o->head, count = 0;
+
+	for (uint32_t i = o->first; i < o->count && count < count_max; i++) {
+		const struct output_segment *segment = &o->segments[i];
+
+		if (segment->position < o->head || segment->size > 0)
+			continue;
+		if (only_due && segment->position != next++)
+			break;
+		if (segment->is_provisional)
+			positions[count++] = segment->position;
+	}
+	return count;
+}
+
+void ordered_output_settle(struct ordered_output *o, uint32_t position, uint32_t ended_attempt)
+{
+	struct output_segment *end = find_last(o, position);
+
+	must(end && end->is_provisional);
+	if (ended_attempt == ATTEMPT_UNKNOWN || ended_attempt == end->offset)
+		end->is_provisional = false;
+	else
+		drop_element(o, position);
+	ordered_output_skip_to(o, o->head);
 }
 
 bool ordered_output_has_backlog(const struct ordered_output *o)
 {
-	return o->first < o->count && o->segments[o->first].position <= o->head;
+	if (o->first == o->count)
+		return false;
+	const uint32_t position = o->segments[o->first].position;
+
+	return position < o->head || (position == o->head && !is_provisional(o, position));
 }
 
 /* --- The file --- */
@@ -162,13 +215,19 @@ static int create_file(void)
 	return fd >= 0 ? fd : create_in("/tmp");
 }
 
-/* The file takes at most half of the room that there would be without it. */
+/* The file takes at most half of the room that there would be without it. Its blocks include small
+ * segments that have been printed, until all are. */
 bool ordered_output_has_room(struct ordered_output *o, uint64_t size)
 {
+	struct stat st;
+
 	if (o->fd < 0)
 		o->fd = create_file();
-	return o->fd >= 0 && o->count - o->first < SEGMENTS_MAX &&
-	       spare_room_exists(o->fd, o->file_size + size, o->held_size + 2 * size);
+	if (o->fd < 0 || o->count - o->first >= SEGMENTS_MAX || fstat(o->fd, &st) != 0)
+		return false;
+	const uint64_t used = max_u64(o->held_size, (uint64_t)st.st_blocks * S_BLKSIZE);
+
+	return spare_room_exists(o->fd, o->file_size + size, used + 2 * size);
 }
 
 static bool keep(struct ordered_output *o, uint32_t position, uint32_t stream, struct bytes data)
@@ -181,8 +240,10 @@ static bool keep(struct ordered_output *o, uint32_t position, uint32_t stream, s
 	if (last && last->stream == stream && last->offset + last->size == o->file_size)
 		last->size += data.len;
 	else
-		insert_segment(o,
-			       (struct output_segment){position, stream, o->file_size, data.len});
+		insert_segment(o, (struct output_segment){.position = position,
+							  .stream = (uint16_t)stream,
+							  .offset = o->file_size,
+							  .size = data.len});
 	o->file_size += data.len;
 	o->held_size += data.len;
 	if (position == o->head)

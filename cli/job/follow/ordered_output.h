@@ -51,6 +51,17 @@ bool ordered_output_has_room(struct ordered_output *o, uint64_t size);
 /* No more will arrive for the elements before this one. */
 void ordered_output_skip_to(struct ordered_output *o, uint32_t position);
 
+/* An element that has not succeeded can be retried while its output waits. The head stops at such an
+ * element until it is settled. */
+void ordered_output_mark_provisional(struct ordered_output *o, uint32_t position, uint32_t attempt);
+/* With `only_due`, those that wait for no other element's output. Returns their number. */
+uint32_t ordered_output_list_provisional(const struct ordered_output *o, bool only_due,
+					 uint32_t *positions, uint32_t count_max);
+/* Drops the element's output, unless it is that of this attempt. */
+void ordered_output_settle(struct ordered_output *o, uint32_t position, uint32_t ended_attempt);
+#define ATTEMPT_UNKNOWN   UINT32_MAX /* it has left the history, so keep the output */
+#define ATTEMPT_NOT_ENDED (UINT32_MAX - 1)
+
 /* The element must not have arrived, and have no other writer. */
 void element_writer_open(struct element_writer *w, struct ordered_output *o, uint32_t position);
 /* Unless it is complete and has not failed, what an element behind the head has written is dropped. */

@@ -730,6 +730,8 @@ int gather_results(const struct command_line *line, struct client *c, const char
 		g.shared_files = shared_files_load(g.job.job, &shared_storage);
 	if (code == EXIT_OK)
 		code = gather(&g);
+	if (code != EXIT_OK && download_stage_is_open(&g.store.downloads.stage))
+		download_stage_mention(g.job.job);
 	if (g.output)
 		g.output->is_cut = g.store.has_cut_output;
 	c->interrupted = callers_flag;
