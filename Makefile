@@ -61,21 +61,17 @@ LDFLAGS_coverage := --coverage
 LDFLAGS_tsan := -fsanitize=thread
 LDFLAGS_fuzz := -fsanitize=fuzzer,address,undefined
 ifeq ($(MODE),asan-clang)
-override CC := clang
+override CC := clang-22
 FUZZ_TARGET_CFLAGS  := -fprofile-instr-generate -fcoverage-mapping -fcoverage-compilation-dir=.
 FUZZ_TARGET_LDFLAGS := -fsanitize=fuzzer -fprofile-instr-generate
 endif
 
 # A flag belongs in one of the variables that "recorded flags" below names, so that changing it rebuilds.
-OWN_CFLAGS  = -std=c11 $(WARN) $(CFLAGS_$(MODE)) -I. -D_GNU_SOURCE -DWITAN_VERSION='"$(VERSION)"' -MMD -MP
+OWN_CFLAGS  = -std=c23 $(WARN) $(CFLAGS_$(MODE)) -I. -D_GNU_SOURCE -DWITAN_VERSION='"$(VERSION)"' -MMD -MP
 OWN_LDFLAGS = $(LDFLAGS_$(MODE)) -Wl,--as-needed
-# False warnings of old versions of gcc: for designated initializers with compound literals, for arithmetic on bytes,
-# and for array parameters of functions that return a structure.
-cc_version    := $(firstword $(subst ., ,$(shell $(CC) -dumpversion 2>/dev/null)))
-OLD_CC_CFLAGS := $(if $(filter 7 8 9 10 11,$(cc_version)),-Wno-missing-field-initializers) \
-                 $(if $(filter 7 8 9,$(cc_version)),-Wno-conversion -Wno-sign-conversion) \
-                 $(if $(filter 11,$(cc_version)),-Wno-stringop-overflow -Wno-stringop-overread)
-ALL_CFLAGS  = $(if $(filter 1,$(WERROR)),-Werror) $(CPPFLAGS) $(OWN_CFLAGS) $(OLD_CC_CFLAGS) $(PKG_CFLAGS) $(CFLAGS)
+# Events and messages are unions. Without this, gcc's initializers zero only the member that they name; clang zeroes all.
+CC_CFLAGS  := $(if $(findstring clang,$(shell $(CC) --version 2>/dev/null)),,-fzero-init-padding-bits=all)
+ALL_CFLAGS  = $(if $(filter 1,$(WERROR)),-Werror) $(CPPFLAGS) $(OWN_CFLAGS) $(CC_CFLAGS) $(PKG_CFLAGS) $(CFLAGS)
 ALL_LDFLAGS = $(OWN_LDFLAGS) $(flags_ldflags)
 
 # Tests must not reach the cluster that a developer is logged in to.
@@ -207,7 +203,7 @@ $(B)/assets.c: $(B)/flags/link net/http/embed-assets $(wildcard net/http/assets)
 	@mkdir -p $(@D)
 	$(Q)net/http/embed-assets net/http/assets >$@.new && mv $@.new $@
 $(B)/assets.o: $(B)/assets.c $(B)/flags/compile
-	$(Q)$(CC) $(ALL_CFLAGS) -c $< -o $@
+	$(Q)$(CC) $(ALL_CFLAGS) --embed-dir=. -c $< -o $@
 
 $(B)/witan-http: $(B)/net/http/main.o $(B)/assets.o $(HTTP) $(foreach f,$(deps_net),$(call archive,$(f)))
 	@[ "$(V)" = 1 ] || echo "  LINK  $@"
@@ -492,7 +488,7 @@ $(B)/fuzz_settings_record: $(B)/cli/doctor/settings_record.o
 $(B)/fuzz_error_line: $(B)/cli/job/follow/error_line.o
 fuzz-build: $(addprefix $(B)/,$(fuzzers))
 fuzz:
-	@$(MAKE) --no-print-directory MODE=fuzz CC=clang fuzz-build
+	@$(MAKE) --no-print-directory MODE=fuzz CC=clang-22 fuzz-build
 	@test/fuzz/run build/fuzz $(T) $(fuzzers)
 
 # --- static checks ---
@@ -502,7 +498,7 @@ all_sources := $(call find,$(FOLDERS) test,*.[ch])
 # LINT_ONLY limits format, lint and the analyzers to the files that it names.
 to_lint = $(if $(LINT_ONLY),$(filter $(LINT_ONLY),$(1)),$(1))
 analyzers := analyzer cppcheck clang-tidy
-LINT_CFLAGS = $(filter-out -W% -O% -g -M% -DWITAN_VERSION%,$(ALL_CFLAGS)) -DWITAN_VERSION=""
+LINT_CFLAGS = $(filter-out -W% -O% -g -M% $(CC_CFLAGS) -DWITAN_VERSION%,$(ALL_CFLAGS)) -DWITAN_VERSION=""
 .PHONY: layers format sizes lint tidy clean help $(analyzers)
 layers: $(patsubst %.c,$(B)/%.o,$(call find,$(FOLDERS),*.c))
 	$(Q)test/tidy/layers.py test/tidy/layers.conf $(B) $(filter-out test/%,$(all_sources))
@@ -520,7 +516,7 @@ tidy:
 # For clangd and other editors' tools. Phony, because it is quick and any new file outdates it.
 .PHONY: compile_commands.json
 compile_commands.json:
-	$(Q)test/tidy/compile_commands.py $(filter %.c,$(all_sources)) -- $(CC) $(filter-out -M%,$(ALL_CFLAGS)) >$@
+	$(Q)test/tidy/compile_commands.py $(filter %.c,$(all_sources)) -- $(CC) $(filter-out -M% $(CC_CFLAGS),$(ALL_CFLAGS)) >$@
 
 clean:
 	$(Q)rm -rf build compile_commands.json

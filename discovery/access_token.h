@@ -1,8 +1,6 @@
 /* A cached OAuth 2.0 bearer token, for the GCP and Azure APIs. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "core/base/bytes.h"
 #include "core/base/limits.h"
 

@@ -2,8 +2,6 @@
  * out if false. Trailing fields from newer versions are skipped. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "core/base/addr.h"
 #include "core/base/bytes.h"
 #include "core/base/err.h"

@@ -13,7 +13,6 @@
  *    5. An enabled mechanism always has a deadline. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/base/limits.h"

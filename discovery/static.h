@@ -19,8 +19,8 @@
 #define SEED_ADDRS_MAX 16u
 #define SEED_EMIT_MAX  4u /* addresses emitted per attempt */
 
-_Static_assert(SEEDS_MAX *SEED_EMIT_MAX <= CANDIDATES_MAX,
-	       "one pass over the seeds must fit CANDIDATES_MAX");
+static_assert(SEEDS_MAX * SEED_EMIT_MAX <= CANDIDATES_MAX,
+	      "one pass over the seeds must fit CANDIDATES_MAX");
 
 enum seed_state { SEED_WAITING, SEED_RESOLVING };
 

@@ -2,7 +2,6 @@
  * other members. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/base/id.h"

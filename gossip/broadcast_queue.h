@@ -9,7 +9,6 @@
  * queue length. An empty queue releases its memory. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define BROADCAST_NONE            UINT32_MAX

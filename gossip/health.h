@@ -7,7 +7,6 @@
  * socket, so probes that span the pause must not lead to suspicions. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define HEALTH_SCORE_MAX 8u /* S in the paper */

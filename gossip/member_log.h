@@ -26,7 +26,6 @@
  * These are rate-limited, and the next block is preceded by the number that was dropped. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/machine/log_event.h"

@@ -27,7 +27,6 @@
  * A member forwards a response or receipt that is addressed to another node. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/base/bytes.h"

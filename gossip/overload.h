@@ -14,7 +14,6 @@
  * than any that has, and counts for at least a second. See overload_delay_us() in internal.h. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/base/id.h"

@@ -6,7 +6,6 @@
  *                             +----> (dropped) <-----+ */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/base/id_map.h"

@@ -12,7 +12,6 @@
  * (suspicion_extend), and a closed port ends it after port_closed_ms. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/base/id.h"

@@ -16,7 +16,6 @@
  *    6. Every table, queue and packet stays within core/base/limits.h. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/machine/event.h"

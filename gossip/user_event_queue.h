@@ -12,7 +12,6 @@
  *       A node originates events only up to half of these limits, so that peers can accept them. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/proto/user_event.h"

@@ -30,8 +30,8 @@ static const enum metric histogram_metrics[] = {
 };
 
 static const uint64_t bucket_bounds_us[] = METRIC_BOUNDS;
-_Static_assert(sizeof(bucket_bounds_us) / sizeof(bucket_bounds_us[0]) + 1 == METRIC_BUCKETS,
-	       "one bucket is unbounded");
+static_assert(sizeof(bucket_bounds_us) / sizeof(bucket_bounds_us[0]) + 1 == METRIC_BUCKETS,
+	      "one bucket is unbounded");
 
 static size_t histogram_index(enum metric metric)
 {

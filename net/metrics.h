@@ -6,7 +6,6 @@
  * zeroed struct metrics is ready to use. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/base/bytes.h"

@@ -1,7 +1,6 @@
 /* Tells whether an agent is running, from its socket. */
 #pragma once
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 /* The process that listens on this socket: -1 if none does, and 0 if it is in another namespace. */

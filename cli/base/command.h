@@ -3,7 +3,6 @@
  * changing one. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

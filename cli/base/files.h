@@ -1,7 +1,6 @@
 /* Blocking I/O on small files: keys, configuration, job files. */
 #pragma once
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 #include "core/base/bytes.h"

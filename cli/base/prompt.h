@@ -2,7 +2,6 @@
 #pragma once
 
 #include <signal.h>
-#include <stdbool.h>
 #include <stddef.h>
 
 /* Print `warning`, a full sentence, and ask whether to continue. Returns EXIT_OK on yes; otherwise

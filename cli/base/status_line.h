@@ -4,7 +4,6 @@
  * on an otherwise empty row and never wraps, so the terminal ends up with exactly the other output. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 

@@ -9,8 +9,6 @@
  * moved must start even though nothing answers, or peers still list its old address. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "net/uv/loop.h"
 
 /* Call before loop_run(); blocks. If another node runs with this identity, logs that and returns

@@ -3,7 +3,6 @@
  * throwaway identity, which a secure cluster allows only diagnostic requests. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/base/addr.h"

@@ -17,7 +17,7 @@
 
 #define LOGOUT_TIMEOUT_MS 10000
 
-_Static_assert(REMOTE_PASSWORD_SIZE > PASSWORD_MAX_LEN, "every password must fit");
+static_assert(REMOTE_PASSWORD_SIZE > PASSWORD_MAX_LEN, "every password must fit");
 
 static int fetch_identity(struct client *c, struct whoami_response *out)
 {

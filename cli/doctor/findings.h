@@ -5,7 +5,6 @@
  * An entry of the problem list also has its `kind`, `subject` and `since` there. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "cli/format/render.h"

@@ -2,7 +2,6 @@
  * listing (core/proto/table.h); the row_* functions read single cells straight from an encoded one. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/base/bytes.h"

@@ -1,7 +1,6 @@
 /* Prints listings on stdout in the format chosen with -o. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdio.h>
 
 #include "cli/format/listing_reader.h"

@@ -177,8 +177,8 @@ static void serve_job(struct client *c, struct id job, struct session_address *a
 	}
 }
 
-static _Noreturn void run_sender(const struct client *parent, const struct config *config,
-				 struct id job, struct session_address address)
+[[noreturn]] static void run_sender(const struct client *parent, const struct config *config,
+				    struct id job, struct session_address address)
 {
 	struct client c = {.fd = -1, .next_request_id = 1, .remote = parent->remote};
 	struct input_source source;

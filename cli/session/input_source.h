@@ -6,7 +6,6 @@
  * A file is read again in place. What has been seen of any other input is kept in a temporary file. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 #include <time.h>

@@ -4,7 +4,6 @@
  * no disk space, and is inherited through fork(), so a new agent cannot miss it. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/config/config.h"

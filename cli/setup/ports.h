@@ -1,7 +1,6 @@
 /* Finding free ports. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/base/addr.h"

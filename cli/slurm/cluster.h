@@ -12,7 +12,7 @@
 struct client *slurm_client(void);
 /* Returns the last response, whatever its code. The body and the message are in the pool. */
 struct rpc_response slurm_try(enum rpc_method method, struct bytes arguments, int timeout_ms);
-_Noreturn void slurm_exit_after(const struct rpc_response *response);
+[[noreturn]] void slurm_exit_after(const struct rpc_response *response);
 /* Returns false if the object does not exist. The caller frees the table otherwise. */
 bool slurm_read_table(enum rpc_method method, struct bytes arguments, struct table *out);
 bool slurm_response_table(struct rpc_response response, struct table *out);

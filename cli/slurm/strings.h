@@ -1,7 +1,6 @@
 /* Strings and lists of them that last until the program exits, and error messages. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/base/bytes.h"

@@ -2,8 +2,6 @@
  * must get the released tables. */
 #pragma once
 
-#include <stdbool.h>
-
 /* Whether stdout is a terminal, and a shell with job control has started this command. WITAN_HUMAN, if it is yes
  * or no, decides instead. */
 bool audience_wants_views(void);

@@ -1,7 +1,6 @@
 /* Writes a member of an event's JSON that is not the first of its object. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 

@@ -1,7 +1,6 @@
 /* Runs a watcher's command once, in a process group of its own and with a timeout. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 

@@ -1,7 +1,6 @@
 /* IPv4 and IPv6 socket addresses as plain values, and CIDR ranges. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/base/err.h"

@@ -1,7 +1,6 @@
 /* The GPUs of a machine. A GPU's position in the list is its device number in `resources`. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/base/limits.h"

@@ -13,8 +13,8 @@
 #define GROW(items, capacity, needed, initial)                                                     \
 	do {                                                                                       \
 		if ((needed) > (capacity)) {                                                       \
-			(capacity) = (__typeof__(capacity))grow_capacity(                          \
-				capacity, needed, initial, (__typeof__(capacity))-1);              \
+			(capacity) = (typeof(capacity))grow_capacity(capacity, needed, initial,    \
+								     (typeof(capacity))-1);        \
 			(items) = grow_resize(items, capacity, sizeof(*(items)));                  \
 		}                                                                                  \
 	} while (0)
@@ -25,7 +25,7 @@
  *     LOWER_BOUND(i, 0, count, items[i] < wanted); */
 #define LOWER_BOUND(index, begin, end, is_before)                                                  \
 	do {                                                                                       \
-		__typeof__(index) low_ = (begin), high_ = (end);                                   \
+		typeof(index) low_ = (begin), high_ = (end);                                       \
 		while (low_ < high_) {                                                             \
 			(index) = low_ + (high_ - low_) / 2;                                       \
 			if (is_before)                                                             \
@@ -41,7 +41,7 @@
 #define INSERT_AT(items, count, index, item)                                                       \
 	do {                                                                                       \
 		memmove(&(items)[(index) + 1], &(items)[index],                                    \
-			((count) - (index)) * sizeof(__typeof__(*(items))));                       \
+			((count) - (index)) * sizeof(typeof(*(items))));                           \
 		(items)[index] = (item);                                                           \
 		(count)++;                                                                         \
 	} while (0)
@@ -51,7 +51,7 @@
 	do {                                                                                       \
 		(count)--;                                                                         \
 		memmove(&(items)[index], &(items)[(index) + 1],                                    \
-			((count) - (index)) * sizeof(__typeof__(*(items))));                       \
+			((count) - (index)) * sizeof(typeof(*(items))));                           \
 	} while (0)
 
 /* Double `capacity`, or `initial` if that is 0, until it reaches `needed`. The result is at most

@@ -5,7 +5,6 @@
  * which keeps runs deterministic. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/base/err.h"

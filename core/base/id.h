@@ -4,7 +4,6 @@
  * cannot impersonate another. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <string.h>
 

@@ -14,7 +14,7 @@
 /* Mark unreachable code. */
 #define never(reason) must_failed(reason, __FILE__, __LINE__)
 
-_Noreturn void must_failed(const char *condition, const char *file, int line);
+[[noreturn]] void must_failed(const char *condition, const char *file, int line);
 
 /* Allocate like the functions of libc, but abort when out of memory. */
 #define must_malloc(size)        must_allocated(malloc(size), __FILE__, __LINE__)

@@ -15,7 +15,6 @@
  *     return unpack_end(&u, n - 3); */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/base/addr.h"

@@ -10,7 +10,6 @@
  *     copy->state = next; */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #define STATE(state) (1u << (state))
@@ -30,5 +29,5 @@ static inline bool state_table_allows(const unsigned *table, size_t count, unsig
 	return from < count && (table[from] & STATE(to)) != 0;
 }
 
-_Noreturn void state_move_failed(const char *table, unsigned from, unsigned to, const char *file,
-				 int line);
+[[noreturn]] void state_move_failed(const char *table, unsigned from, unsigned to, const char *file,
+				    int line);

@@ -2,7 +2,6 @@
 #include "core/base/suggest.h"
 
 #include <ctype.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <string.h>

@@ -3,6 +3,7 @@
 
 #include <inttypes.h>
 #include <stdarg.h>
+#include <stdckdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -135,9 +136,8 @@ static enum err add_quantity(const struct quantity *q, uint64_t factor, uint64_t
 
 	if (factor == 0 || (factor == 1 && q->millionths > 0))
 		return ERR_MALFORMED;
-	if (__builtin_mul_overflow(q->whole, factor, &whole) ||
-	    __builtin_add_overflow(*total, whole, total) ||
-	    __builtin_add_overflow(*total, q->millionths * factor / 1000000, total))
+	if (ckd_mul(&whole, q->whole, factor) || ckd_add(total, *total, whole) ||
+	    ckd_add(total, *total, q->millionths * factor / 1000000))
 		return ERR_TOO_BIG;
 	return OK;
 }

@@ -4,7 +4,6 @@
  * Integers have no spaces, signs or leading zeros. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/base/bytes.h"

@@ -2,8 +2,6 @@
  * tokens, with url_add_escaped so that they cannot alter the request. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "core/base/bytes.h"
 
 struct url_builder {

@@ -56,8 +56,8 @@ static const struct setting settings[SETTING_COUNT] = {
 };
 
 #define X(section, type, name, default_value, min, max, flags, help)                               \
-	_Static_assert(sizeof(((struct config *)0)->name) <= CONFIG_FIELD_MAX,                     \
-		       "FIELD_MAX too small");
+	static_assert(sizeof(((struct config *)0)->name) <= CONFIG_FIELD_MAX,                      \
+		      "FIELD_MAX too small");
 CONFIG_SETTINGS(X)
 #undef X
 

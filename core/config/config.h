@@ -11,7 +11,6 @@
  * and, for a typo, a suggestion. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/base/addr.h"

@@ -3,8 +3,6 @@
  * dot. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "core/base/addr.h"
 #include "core/base/limits.h"
 

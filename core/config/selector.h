@@ -6,8 +6,6 @@
  * A missing attribute equals no value, so `disk!=ssd` matches a node without a `disk` label. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "core/base/bytes.h"
 #include "core/base/id.h"
 #include "core/proto/node_info.h"

@@ -24,7 +24,6 @@
  * nothing durable: it starts writing out a complete file, so that a later SYNC is short. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/base/addr.h"

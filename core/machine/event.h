@@ -4,7 +4,6 @@
  * kinds that it does not handle. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/base/addr.h"

@@ -1,7 +1,6 @@
 /* Log level names, and formatting and sanitizing of log text. */
 #include "core/machine/log.h"
 
-#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 

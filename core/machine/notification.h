@@ -3,7 +3,6 @@
  * EVENT_NOTIFICATION. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/base/addr.h"

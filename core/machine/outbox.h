@@ -8,7 +8,6 @@
  * If that fails, it reports an immediate deadline and continues in the next turn. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

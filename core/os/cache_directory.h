@@ -2,7 +2,6 @@
 #pragma once
 
 #include <limits.h>
-#include <stdbool.h>
 
 /* Put the path of its subdirectory `name` in `out`, and create what is missing. Returns false without
  * a home, or if a directory belongs to another user. */

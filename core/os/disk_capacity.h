@@ -5,7 +5,6 @@
  * are in statfs() already. A file server's quota may show only as EDQUOT. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct disk_amount {

@@ -105,7 +105,7 @@ uid_t fd_peer_uid(int fd)
 
 ssize_t fd_send(int socket, struct msghdr message, const int *fds, size_t count, int flags)
 {
-	_Alignas(struct cmsghdr) char control[CMSG_SPACE(253 * sizeof(int))] = {0};
+	alignas(struct cmsghdr) char control[CMSG_SPACE(253 * sizeof(int))] = {0};
 	const struct cmsghdr header = {CMSG_LEN(count * sizeof(int)), SOL_SOCKET, SCM_RIGHTS};
 
 	if (count > 0) {

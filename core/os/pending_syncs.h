@@ -3,7 +3,6 @@
  * that one call costs far less. Failures set errno. `parent` may be AT_FDCWD. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <sys/types.h>
 

@@ -5,7 +5,6 @@
  * stays: EBUSY for a mount. What does not exist counts as deleted. */
 #pragma once
 
-#include <stdbool.h>
 #include <sys/stat.h>
 
 /* Delete a file, or a directory and its contents. */

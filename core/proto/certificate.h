@@ -7,7 +7,6 @@
  * core/proto/trust.h decides whether a certificate is accepted. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/base/pack.h"

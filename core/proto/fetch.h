@@ -18,7 +18,6 @@
  * Each message is one msgpack array. Unknown trailing fields are skipped. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/base/bytes.h"

@@ -8,7 +8,6 @@
  * (core/proto/listing.h). The RPC_COORDINATE response is in gossip/vivaldi.h. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/base/addr.h"

@@ -1,8 +1,6 @@
 /* Which releases can run beside this one: those from the previous release on. */
 #pragma once
 
-#include <stdbool.h>
-
 /* UPGRADE_FROM(0.6.0): the previous release. Change it when a release is begun. */
 #define RELEASE_OLDEST_PEER "0.6.0"
 

@@ -2,7 +2,6 @@
  * clients may treat it. A number without a row is refused when the request is decoded. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 enum rpc_route {

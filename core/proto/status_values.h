@@ -4,8 +4,6 @@
  * Producers and consumers both take them from here. */
 #pragma once
 
-#include <stdbool.h>
-
 /* RPC_STATUS, column "role". */
 #define ROLE_TEXT_SCHEDULER "scheduler"
 #define ROLE_TEXT_MEMBER    "member"

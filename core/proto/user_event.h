@@ -5,7 +5,6 @@
  * with the node. user_event_validate() applies to both local input and events from peers. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/base/bytes.h"

@@ -124,8 +124,8 @@ static void switch_user(const char *name)
 
 /* Runs in the child. Resets the signal handling and memory limit that apply only to witan-fetch,
  * and arranges to be killed if witan-fetch exits. */
-static _Noreturn void exec_child(char *const argv[], char *const envp[], int input,
-				 const int pipes[COMMAND_FDS], const struct fetch_task *task)
+[[noreturn]] static void exec_child(char *const argv[], char *const envp[], int input,
+				    const int pipes[COMMAND_FDS], const struct fetch_task *task)
 {
 	const struct fetch_command *command = task->command;
 	struct rlimit memory;

@@ -17,7 +17,7 @@
 #define DIRECT_DIAL_US      UINT64_C(5000000)
 #define SCHEDULERS_MAX      16u /* examined in one round */
 
-_Static_assert(3 * DIRECT_DIAL_US < RELAY_IDLE_MS * UINT64_C(1000), "keepalives may be late");
+static_assert(3 * DIRECT_DIAL_US < RELAY_IDLE_MS * UINT64_C(1000), "keepalives may be late");
 
 static struct peer scheduler_peer(const struct node *n, struct id id)
 {

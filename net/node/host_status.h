@@ -1,7 +1,6 @@
 /* What the I/O drivers have last seen of the machine. Zeroed, it shows nothing wrong. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/config/config.h"

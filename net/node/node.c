@@ -272,7 +272,7 @@ static void route_link(struct node *n, const struct event *event)
 	case PURPOSE_LOCAL:
 		member_wait_handle_link(n, event);
 		step_component(n, COMPONENT_USER_EVENTS, event);
-		/* fallthrough */
+		[[fallthrough]];
 	case PURPOSE_BULK:
 		step_component(n, COMPONENT_DIRECTOR, event);
 		step_component(n, COMPONENT_WORKER, event);
@@ -356,10 +356,10 @@ static void route_notification(struct node *n, const struct event *event)
 		break;
 	case NOTIFY_APPLIED:
 		director_release_note_batch(n, &event->notification);
-		/* fallthrough */
+		[[fallthrough]];
 	case NOTIFY_RESTORED:
 		step_component(n, COMPONENT_CREDENTIALS, event);
-		/* fallthrough */
+		[[fallthrough]];
 	case NOTIFY_COMMITTED:
 	case NOTIFY_FENCED:
 	case NOTIFY_GENERATION:

@@ -11,7 +11,6 @@
  * former director passes that on in its own request. The request's body is their ids. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/base/limits.h"

@@ -2,8 +2,6 @@
  * jobs go on, as in any restart. */
 #pragma once
 
-#include <stdbool.h>
-
 struct node;
 
 /* Whether this scheduler may soon be a worker, so that its copies of files do not count. */

@@ -35,8 +35,8 @@ static void collect_store(struct node *n, struct metrics *metrics)
 }
 
 /* collect_role() relies on the gauges having the order of enum role_state. */
-_Static_assert(METRIC_STATE_FAULT - METRIC_STATE_EMPTY == ROLE_FAULT - ROLE_EMPTY,
-	       "there must be one gauge per role state");
+static_assert(METRIC_STATE_FAULT - METRIC_STATE_EMPTY == ROLE_FAULT - ROLE_EMPTY,
+	      "there must be one gauge per role state");
 
 static void collect_role(const struct node *n, struct metrics *metrics)
 {

@@ -14,7 +14,7 @@
 #include "core/os/fd.h"
 #include "net/os/sockaddr.h"
 
-_Static_assert(INTERFACE_NAME_MAX == IFNAMSIZ, "must match the kernel's limit");
+static_assert(INTERFACE_NAME_MAX == IFNAMSIZ, "must match the kernel's limit");
 
 static bool is_link_local(struct addr addr)
 {

@@ -9,7 +9,6 @@
  * systemd unit. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/base/bytes.h"

@@ -17,7 +17,6 @@
  * qualifies. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/base/addr.h"

@@ -2,7 +2,6 @@
  * pass names without ".." components (see data_dir_name_is_valid()). */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* The parents of newly created directories, which still need an fsync. */

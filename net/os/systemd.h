@@ -1,7 +1,6 @@
 /* Service notifications to systemd. They do nothing outside a systemd unit. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* True if a service manager expects notifications from this process. */

@@ -1,8 +1,6 @@
 /* Tells Ctrl-C from a SIGINT that a program has sent. Only the former comes from the kernel. */
 #pragma once
 
-#include <stdbool.h>
-
 /* Until the next terminal_interrupt_watch(), hold back one Ctrl-C. Any other SIGINT ends the process. */
 void terminal_interrupt_defer(void);
 /* Call after the handler of SIGINT has been installed. It goes on getting the signal, and first one

@@ -1,8 +1,6 @@
 /* Binding a node's UDP port, and testing it from another process without being in the node's way. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "core/base/addr.h"
 
 /* Whether a socket has `addr`, or its port on all addresses. False if the kernel does not say. */

@@ -46,8 +46,8 @@ static void set_guarded_group(const struct session_command *command, pid_t group
 		(void)fcntl(command->guard_fds[i], F_SETOWN, -group);
 }
 
-static _Noreturn void exec_command(const struct session_command *command, const int fds[3],
-				   pid_t parent)
+[[noreturn]] static void exec_command(const struct session_command *command, const int fds[3],
+				      pid_t parent)
 {
 	char **argv = command->argv;
 	struct interpreter_fault fault;

@@ -26,7 +26,6 @@
  *  3. After an error, a channel neither consumes input nor returns frames. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/base/bytes.h"

@@ -8,7 +8,6 @@
  * declared length, and a frame that is complete in the input is not copied. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/base/bytes.h"

@@ -8,7 +8,6 @@
  * The certificate is empty in shared-key mode. The last five fields are left out if unset. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/base/addr.h"

@@ -1,7 +1,6 @@
 /* Link manager state, private to link.c, link_relay.c and link_events.c. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/machine/outbox.h"

@@ -5,7 +5,6 @@
  * the same timeout, so the first one expires first and no heap is needed. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/queue.h>
 

@@ -9,7 +9,6 @@
  * must not be used again. The caller wipes it. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -8,7 +8,6 @@
  * can be forged, so the table size also caps the total at REJECT_LOG_MAX entries an hour. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/base/addr.h"

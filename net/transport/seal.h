@@ -18,7 +18,6 @@
  *  3. A datagram is accepted at most once while its sender is tracked (net/transport/replay.h). */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/base/bytes.h"

@@ -2,7 +2,5 @@
  * not synced (sched/transfer/cache.c), and must not be taken for durable copies. */
 #pragma once
 
-#include <stdbool.h>
-
 /* Does nothing without UNSYNCED_MARKER, which is removed last. Sets errno on failure. */
 bool blob_cache_discard(const char *data_dir);

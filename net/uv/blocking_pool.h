@@ -6,7 +6,6 @@
  * for them. */
 #pragma once
 
-#include <stdbool.h>
 #include <sys/queue.h>
 #include <uv.h>
 

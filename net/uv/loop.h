@@ -5,7 +5,6 @@
  * has passed, the loop polls its sockets without sleeping. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/base/addr.h"

@@ -15,7 +15,7 @@
 /* Large enough to absorb a burst, such as a thousand members joining, while the loop is busy. */
 #define SOCKET_BUFFER_SIZE (1 << 20)
 
-_Static_assert(RECV_BUFFER_SIZE > PACKET_MAX, "oversized datagrams must be detectable");
+static_assert(RECV_BUFFER_SIZE > PACKET_MAX, "oversized datagrams must be detectable");
 
 /* True for ICMP errors caused by an earlier datagram. The socket itself is still usable. */
 static bool is_peer_error(int errnum)

@@ -21,7 +21,7 @@ uint32_t backup_read_patience_ms(const struct blob_id *id)
 
 struct backup_appender *backup_appender_open(struct bytes list, const uint8_t key[BACKUP_KEY_LEN])
 {
-	struct backup_appender *a = aligned_alloc(_Alignof(struct backup_appender), sizeof(*a));
+	struct backup_appender *a = aligned_alloc(alignof(struct backup_appender), sizeof(*a));
 
 	must(a);
 	*a = (struct backup_appender){.rest = list, .outcomes = kv_open(SIZE_MAX / 2)};

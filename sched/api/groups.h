@@ -2,7 +2,6 @@
  * and the RPCs that manage it. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/base/bytes.h"

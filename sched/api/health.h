@@ -3,7 +3,6 @@
  * problem (problem.h), and that list has all that apply. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "sched/api/problem.h"

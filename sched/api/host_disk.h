@@ -1,7 +1,6 @@
 /* The problems of a file system that a node uses. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct problem_list;

@@ -192,7 +192,7 @@ static uint64_t parallel_progress(const struct job *job)
 /* Bits 0-7 state, 8-39 attempt, 40 unknown, 41 held, 42-49 step, 50-63 parallel progress. */
 uint64_t job_cursor(const struct job *job, bool unknown, bool held)
 {
-	_Static_assert(STEPS_MAX <= 1u << 8, "the step must fit in 8 bits of the cursor");
+	static_assert(STEPS_MAX <= 1u << 8, "the step must fit in 8 bits of the cursor");
 	must(job->state < JOB_STATE_COUNT);
 	return (uint64_t)job->state | (uint64_t)job->attempt << 8 | (uint64_t)unknown << 40 |
 	       (uint64_t)held << 41 | (uint64_t)job->step << 42 | parallel_progress(job) << 50;

@@ -1,8 +1,6 @@
 /* Whom a worker's launcher may run jobs as. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "core/base/bytes.h"
 
 struct launcher_accounts {

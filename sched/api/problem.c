@@ -117,7 +117,7 @@ static struct problem *append(struct problem_list *list, const struct problem *p
 
 static struct problem *list_or_count(struct problem_list *list, const struct problem *problem)
 {
-	__typeof__(list->kinds[0]) *kind = &list->kinds[problem->kind];
+	typeof(list->kinds[0]) *kind = &list->kinds[problem->kind];
 
 	must(problem->kind < PROBLEM_KIND_COUNT);
 	if (kind->listed < PROBLEMS_PER_KIND_MAX && list->count < PROBLEMS_MAX &&

@@ -1,7 +1,6 @@
 /* Director API for the director role: its state, switch-over and the failover drill. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/base/bytes.h"

@@ -1,7 +1,6 @@
 /* Director API for workers: their status, and the RPC that administers them. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/base/bytes.h"

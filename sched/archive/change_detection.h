@@ -6,7 +6,6 @@
  * through each later mapping. */
 #pragma once
 
-#include <stdbool.h>
 #include <sys/stat.h>
 
 #include "sched/archive/upload_index.h"

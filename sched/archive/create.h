@@ -2,8 +2,6 @@
  * the same hash. The archive ends with exactly two empty blocks. Errors are printed. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "core/base/bytes.h"
 #include "sched/archive/earlier_results.h"
 #include "sched/archive/entry_writer.h"

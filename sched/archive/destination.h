@@ -3,7 +3,6 @@
  * under another name, and so is one that a failed job's file replaces. Errors are printed. */
 #pragma once
 
-#include <stdbool.h>
 #include <sys/types.h>
 #include <time.h>
 

@@ -4,8 +4,6 @@
  * printed. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "core/base/bytes.h"
 #include "core/base/id_map.h"
 #include "sched/archive/verified_file.h"

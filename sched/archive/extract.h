@@ -3,8 +3,6 @@
  * printed. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "core/base/bytes.h"
 #include "sched/archive/destination.h"
 

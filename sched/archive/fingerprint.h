@@ -2,8 +2,6 @@
  * only that, instead of their content (row_digests.h). */
 #pragma once
 
-#include <stdbool.h>
-
 /* Answer the CLI's list of rows. Each also has the NULL-terminated `shared` paths. The file `table`
  * does not count, because the rows are compared themselves; it may be "". */
 bool fingerprint_rows(char *const *shared, const char *table);

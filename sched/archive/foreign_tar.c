@@ -42,7 +42,7 @@
 	X(read_support_format_tar)
 
 static struct {
-#define X(name) __typeof__(archive_##name) *name;
+#define X(name) typeof(archive_##name) *name;
 	LIBARCHIVE_FUNCTIONS(X)
 #undef X
 	bool is_loaded;
@@ -81,8 +81,7 @@ static bool open_library(void)
 	if (!library)
 		return false;
 #define X(name)                                                                                    \
-	libarchive.name =                                                                          \
-		__extension__(__typeof__(libarchive.name)) dlsym(library, "archive_" #name);       \
+	libarchive.name = __extension__(typeof(libarchive.name)) dlsym(library, "archive_" #name); \
 	if (!libarchive.name)                                                                      \
 		return false;
 	LIBARCHIVE_FUNCTIONS(X)

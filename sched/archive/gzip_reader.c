@@ -17,7 +17,7 @@
 #define ZLIB_FUNCTIONS(X) X(inflate) X(inflateEnd) X(inflateInit2_) X(inflateReset)
 
 static struct {
-#define X(name) __typeof__(name) *name;
+#define X(name) typeof(name) *name;
 	ZLIB_FUNCTIONS(X)
 #undef X
 } zlib;
@@ -33,7 +33,7 @@ struct gzip_reader {
 bool gzip_reader_load(void *library)
 {
 #define X(name)                                                                                    \
-	zlib.name = __extension__(__typeof__(zlib.name)) dlsym(library, #name);                    \
+	zlib.name = __extension__(typeof(zlib.name)) dlsym(library, #name);                        \
 	if (!zlib.name)                                                                            \
 		return false;
 	ZLIB_FUNCTIONS(X)

@@ -1,7 +1,6 @@
 /* The rules of the .witanignore files above the current position of a directory walk. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct ignore_rule {

@@ -419,7 +419,7 @@ static bool move_into_place(const struct unpacker *u)
 
 static struct unpacker *unpacker_open(int fd)
 {
-	struct unpacker *u = aligned_alloc(_Alignof(struct unpacker), sizeof(*u));
+	struct unpacker *u = aligned_alloc(alignof(struct unpacker), sizeof(*u));
 
 	must(u);
 	memset(u, 0, offsetof(struct unpacker, data));

@@ -4,8 +4,6 @@
  * directory, and the files get their places only if all hashes match. Errors are printed. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "sched/archive/uploaded.h"
 
 /* `plan` is the value of INPUTS_VARIABLE. */

@@ -3,7 +3,6 @@
 #pragma once
 
 #include <limits.h>
-#include <stdbool.h>
 
 struct link_target {
 	char name[PATH_MAX]; /* relative to the job's directory, and without links */

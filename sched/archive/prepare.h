@@ -2,7 +2,6 @@
  * an archive (sched/proto/files/prepare_protocol.h). The socket is standard input. Errors are printed. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "sched/proto/files/prepare_protocol.h"

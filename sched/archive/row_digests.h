@@ -2,8 +2,6 @@
  * cache like that of uploads spares reading a file again. */
 #pragma once
 
-#include <stdbool.h>
-
 /* Answer the CLI's list of rows (DIGEST_VERB). The file `table` counts only if a path names it, because
  * the rows are compared themselves; it may be "".
  * `shared` is NULL-terminated. Errors are printed. */

@@ -15,7 +15,7 @@
 static bool receive_request(struct unpack_request *request, int fds[UNPACK_DESCRIPTOR_COUNT])
 {
 	const size_t fds_size = UNPACK_DESCRIPTOR_COUNT * sizeof(int);
-	_Alignas(struct cmsghdr) char control[CMSG_SPACE(UNPACK_DESCRIPTOR_COUNT * sizeof(int))];
+	alignas(struct cmsghdr) char control[CMSG_SPACE(UNPACK_DESCRIPTOR_COUNT * sizeof(int))];
 	struct iovec data = {request, sizeof(*request)};
 	struct msghdr message = {.msg_iov = &data,
 				 .msg_iovlen = 1,

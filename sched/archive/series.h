@@ -1,7 +1,5 @@
 /* Unpacks the results of many elements in one process (sched/proto/files/unpack_series.h). */
 #pragma once
 
-#include <stdbool.h>
-
 /* Serves the requests on stdin until it is closed. */
 bool series_unpack(void);

@@ -1,8 +1,6 @@
 /* Makes room for a job's archives by deleting the files that would be discarded next anyway. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "core/base/bytes.h"
 
 /* Delete the files that neither list of patterns reaches: in the attempt's TMPDIR, and if `is_private`

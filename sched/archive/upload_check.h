@@ -1,7 +1,6 @@
 /* Checks the entries of an upload without reading their content. Problems are printed. */
 #pragma once
 
-#include <stdbool.h>
 #include <sys/stat.h>
 
 #include "core/base/id_map.h"

@@ -4,8 +4,6 @@
  * recorded too, so that wildcards do not pass them on to the next job. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "core/base/bytes.h"
 #include "core/base/id_map.h"
 #include "sched/archive/tree.h"

@@ -1,7 +1,6 @@
 /* Owners' shares, in two sorted arrays. */
 #include "sched/auth/owner_shares.h"
 
-#include <stdbool.h>
 #include <stdlib.h>
 
 #include "core/base/grow.h"

@@ -9,7 +9,7 @@
 #define TAG_BYTES    32u
 #define PARAMETERS   "$argon2id$v=19$m=19456,t=2,p=1$"
 
-_Static_assert(PASSWORD_HASH_SIZE == crypto_pwhash_argon2id_STRBYTES, "libsodium's size");
+static_assert(PASSWORD_HASH_SIZE == crypto_pwhash_argon2id_STRBYTES, "libsodium's size");
 
 static const char DUMMY_HASH[] =
 	PARAMETERS "AAAAAAAAAAAAAAAAAAAAAA$AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA";

@@ -4,7 +4,6 @@
  * that name next to the uid; it is empty for a local user. For ownership, see owner.h. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/base/bytes.h"

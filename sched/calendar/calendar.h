@@ -9,7 +9,6 @@
  * director neither drops nor repeats a run. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/base/bytes.h"

@@ -12,7 +12,6 @@
  * hour simply follows the local clock. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/base/err.h"

@@ -141,7 +141,7 @@ static void abort_commit_action(struct director *d, const struct commit_action *
 		finish_worker_write(d, action, false);
 		if (action->reply.request_id == 0)
 			break;
-		/* fall through */
+		[[fallthrough]];
 	case ON_COMMIT_REPLY_SUBMITTED:
 	case ON_COMMIT_REPLY_OK:
 	case ON_COMMIT_START_DRILL:

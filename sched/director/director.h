@@ -28,7 +28,6 @@
  * 10. Nothing new is assigned to a worker whose record marks it as disabled or draining. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/base/limits.h"

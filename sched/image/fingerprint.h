@@ -2,8 +2,6 @@
  * a file through the kernel sets a ctime, which no program can set back. */
 #pragma once
 
-#include <stdbool.h>
-
 /* Record the present state of the entry's IMAGE_ROOT. Sets errno on failure. */
 bool fingerprint_store(int entry_fd);
 /* False also for an entry without a record. */

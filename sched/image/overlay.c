@@ -96,7 +96,7 @@ static int open_in_child(void *context)
 
 int overlay_open(const struct overlay *overlay, int directory)
 {
-	static _Alignas(16) char stack[256u << 10];
+	static alignas(16) char stack[256u << 10];
 	struct open_request request = {overlay, directory, dup(directory)};
 	const pid_t pid =
 		clone(open_in_child, stack + sizeof(stack), CLONE_FILES | SIGCHLD, &request);

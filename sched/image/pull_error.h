@@ -1,8 +1,6 @@
 /* Why a pull has failed. */
 #pragma once
 
-#include <stdbool.h>
-
 /* The secret with the login for the registry. */
 #define AUTH_SECRET     "REGISTRY_AUTH"
 #define DISK_FULL       "the worker's disk is full"

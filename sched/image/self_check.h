@@ -2,4 +2,4 @@
 #pragma once
 
 /* Exit with 0 if the system lets this user and this program create containers, or else say why not. */
-_Noreturn void self_check_exit(void);
+[[noreturn]] void self_check_exit(void);

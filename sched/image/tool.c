@@ -50,7 +50,8 @@ static bool is_proxy_variable(const char *entry)
 	       strncasecmp(entry, "no_proxy=", 9) == 0;
 }
 
-static _Noreturn void exec_tool(const struct tool_call *call, int out_fd, int err_fd, pid_t parent)
+[[noreturn]] static void exec_tool(const struct tool_call *call, int out_fd, int err_fd,
+				   pid_t parent)
 {
 	/* Few threads, because the job's limits apply. */
 	const char *env[10] = {("PATH=" IMAGE_TOOL_PATH), "HOME=/nonexistent", "GOMAXPROCS=2"};

@@ -1,7 +1,6 @@
 /* The user that a container's command runs as, and its privileges. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct image_user {

@@ -15,7 +15,6 @@
  *     were skipped. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/base/bytes.h"

@@ -4,7 +4,7 @@
 #include "core/base/must.h"
 #include "core/base/state_table.h"
 
-_Static_assert(JOB_STATE_COUNT <= 32, "a set of states must fit in an unsigned");
+static_assert(JOB_STATE_COUNT <= 32, "a set of states must fit in an unsigned");
 
 static const char *const names[JOB_STATE_COUNT] = {
 	[JOB_NONE] = "none",         [JOB_PENDING] = "pending",       [JOB_SCHEDULED] = "scheduled",

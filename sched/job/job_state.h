@@ -1,8 +1,6 @@
 /* Job states and the legal transitions between them. */
 #pragma once
 
-#include <stdbool.h>
-
 /* The values are stored in records and must never be reused. The main transitions:
  *
  *   submit --> PENDING --> SCHEDULED --> QUEUED --> EXECUTING --> EXECUTED --> DONE

@@ -15,7 +15,6 @@
  *  3. A job without `beside` has no parallel_step. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/base/bytes.h"

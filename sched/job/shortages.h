@@ -2,7 +2,6 @@
  * did not cause alone. Such a stop uses no retry. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define SHORTAGES_MAX 20u

@@ -5,7 +5,6 @@
  * free, major faults go on, and it was the jobs that took the rest after the shortage had begun. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct memory_stall_sample {

@@ -13,7 +13,6 @@
  * neighbour runs (sched/job/shortages.h). */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* `lost` and every job's `growth` are differences between the same two measurements. */

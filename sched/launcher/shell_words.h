@@ -1,8 +1,6 @@
 /* Splits a shell command into words, well enough to find the files that it runs. It expands nothing. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "core/base/limits.h"
 
 struct shell_word {

@@ -13,7 +13,6 @@
  * which job_numbering.old_rules_end records, and if its client was older than 0.6.0. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/base/bytes.h"

@@ -16,8 +16,8 @@
 
 static struct {
 	bool was_tried;
-	__typeof__(ZSTD_compress) *compress;
-	__typeof__(ZSTD_decompress) *decompress;
+	typeof(ZSTD_compress) *compress;
+	typeof(ZSTD_decompress) *decompress;
 } zstd;
 
 bool block_compression_is_available(void)
@@ -27,9 +27,9 @@ bool block_compression_is_available(void)
 	zstd.was_tried = true;
 	if (library) {
 		zstd.compress =
-			__extension__(__typeof__(zstd.compress)) dlsym(library, "ZSTD_compress");
-		zstd.decompress = __extension__(__typeof__(zstd.decompress))
-			dlsym(library, "ZSTD_decompress");
+			__extension__(typeof(zstd.compress)) dlsym(library, "ZSTD_compress");
+		zstd.decompress =
+			__extension__(typeof(zstd.decompress)) dlsym(library, "ZSTD_decompress");
 	}
 	return zstd.compress && zstd.decompress;
 }

@@ -10,7 +10,6 @@
  * and members are killed one by one until it is empty. So they are on v2 before Linux 5.14. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

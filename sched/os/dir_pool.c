@@ -35,7 +35,7 @@ static struct pool_name pool_name(unsigned number)
  * returns false or reading fails. */
 static bool for_each_entry(int dir_fd, bool (*visit)(int dir_fd, const char *name))
 {
-	_Alignas(struct dirent64) char entries[1024];
+	alignas(struct dirent64) char entries[1024];
 	ssize_t len;
 
 	while ((len = linux_getdents64(dir_fd, entries, sizeof(entries))) > 0)

@@ -8,7 +8,6 @@
  * The agent deletes leftovers at startup. */
 #pragma once
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 /* For the agent: empty the directory `name` and add it to the pool. False if it is not a reusable

@@ -2,7 +2,6 @@
  * can use it as root. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "sched/os/image_scratch.h"

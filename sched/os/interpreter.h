@@ -3,7 +3,6 @@
 #pragma once
 
 #include <limits.h>
-#include <stdbool.h>
 
 #define INTERPRETER_PATH_MAX 256u /* as much as the kernel reads of a `#!` line */
 

@@ -61,7 +61,7 @@ pid_t job_namespace_fork(void)
 
 /* In a child: create a namespace that `uid` owns, put it on `fd`, and stop. Capabilities are kept
  * until then, because some systems let only root create one. Exits with errno on failure. */
-static _Noreturn void hold_namespace(int fd, uid_t uid, gid_t gid)
+[[noreturn]] static void hold_namespace(int fd, uid_t uid, gid_t gid)
 {
 	if (prctl(PR_SET_SECUREBITS, SECBIT_NO_SETUID_FIXUP, 0, 0, 0) != 0 ||
 	    setresgid(gid, gid, gid) != 0 || setresuid(uid, uid, uid) != 0)

@@ -6,7 +6,6 @@
  * that is taken over can reach root or another account through it. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

@@ -13,7 +13,7 @@
 #define REPLY_MAX   4096u
 
 struct fd_control {
-	_Alignas(struct cmsghdr) char space[CMSG_SPACE(LAUNCHER_FD_COUNT * sizeof(int))];
+	alignas(struct cmsghdr) char space[CMSG_SPACE(LAUNCHER_FD_COUNT * sizeof(int))];
 };
 
 static bool fail_with(int errnum)

@@ -6,7 +6,6 @@
  * session's helper is also matched by its arguments. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/base/limits.h"

@@ -1,7 +1,6 @@
 /* Process information from /proc: ancestry, memory use and environment. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>

@@ -5,7 +5,6 @@
  * descriptor, which wakes the keeper through inotify. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "sched/proto/end_reason.h"

@@ -1,7 +1,6 @@
 /* The identity of an attempt. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/base/id.h"

@@ -4,7 +4,6 @@
  * use the reason. The texts that released_texts.c recognizes must not change. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* The numbers are sent and stored. */

@@ -1,8 +1,6 @@
 /* Error messages for failed system calls: "CALL PATH: REASON". */
 #pragma once
 
-#include <stdbool.h>
-
 /* With a short prefix it fits the 128 bytes of a job's end reason. */
 #define OS_ERROR_MAX 106u
 

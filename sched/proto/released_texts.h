@@ -5,8 +5,6 @@
  * Always send the reason, and move released_attempt_reason() to sched/old_data, for the spool alone. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "sched/proto/end_reason.h"
 
 /* `stated`, unless the sender has stated no reason or one that is unknown here. */

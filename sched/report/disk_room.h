@@ -1,7 +1,6 @@
 /* Keeps witan-files and witan-image out of a worker's reserve (sched/proto/files/disk_reserve.h). */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Whether the disk that has `fd` can take `size` more bytes. If not, errno is ENOSPC or EDQUOT. */

@@ -1,7 +1,6 @@
 /* Error messages of witan-files, which users read as those of witan. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Print a line on stderr, without the control characters that a file name may contain. Returns

@@ -5,7 +5,6 @@
  * GPU before it gives up its privileges. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Call once, at the start. Does nothing without GPUs, or without the privilege. */

@@ -43,8 +43,8 @@
 #define CAN_SHARE_STACK 1
 #endif
 
-static _Noreturn void child_fail(const struct launch_plan *plan, enum stage stage, const char *call,
-				 const char *path)
+[[noreturn]] static void child_fail(const struct launch_plan *plan, enum stage stage,
+				    const char *call, const char *path)
 {
 	plan->status->call = call;
 	plan->status->path = path;
@@ -293,7 +293,7 @@ static const char *search_path(const char *const *env)
 	return "/usr/local/bin:/usr/bin:/bin";
 }
 
-static _Noreturn void child_main(const struct launch_plan *plan, bool yields_memory)
+[[noreturn]] static void child_main(const struct launch_plan *plan, bool yields_memory)
 {
 	sigset_t none;
 	int errnum = ENOENT;

@@ -9,7 +9,6 @@
  * cgroup and pay nothing. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/base/limits.h"

@@ -40,7 +40,7 @@ static void adopt_entry(const struct adoption *a, int dir_fd, const char *name, 
 static void adopt_entries(const struct adoption *a, int parent_fd, unsigned depth)
 {
 	AUTO_FD fd = openat(parent_fd, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	_Alignas(struct dirent64) char entries[512];
+	alignas(struct dirent64) char entries[512];
 	ssize_t len;
 
 	if (fd < 0)

@@ -2,7 +2,6 @@
  * isolated and keep the earlier ones' files. */
 #pragma once
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 /* Adopt the current directory, unless `uid` has it already. Makes only system calls, and can be

@@ -6,8 +6,6 @@
  * incrementally while the map keeps changing. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "core/base/bytes.h"
 #include "core/base/err.h"
 

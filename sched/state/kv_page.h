@@ -4,8 +4,6 @@
  * Row layout: key length (4 bytes) | value length (4 bytes) | key | value. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "core/base/bytes.h"
 
 /* A page is split above this many bytes. A single row may be larger. */

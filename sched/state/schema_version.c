@@ -8,7 +8,7 @@
 #include "core/base/pack.h"
 #include "core/proto/release.h"
 
-_Static_assert(SCHEMA_OLDEST == RELEASE_OLDEST_LEVEL, "the settings are checked against it");
+static_assert(SCHEMA_OLDEST == RELEASE_OLDEST_LEVEL, "the settings are checked against it");
 
 void schema_version_init(struct schema_version *schema, uint32_t supported)
 {
@@ -20,8 +20,8 @@ const char *schema_version_release(uint32_t version)
 {
 	static const char *const releases[] = {SCHEMA_RELEASES};
 
-	_Static_assert(sizeof(releases) / sizeof(*releases) == SCHEMA_LATEST + 1,
-		       "every version needs a release");
+	static_assert(sizeof(releases) / sizeof(*releases) == SCHEMA_LATEST + 1,
+		      "every version needs a release");
 	must(version >= SCHEMA_OLDEST && version <= SCHEMA_LATEST);
 	return releases[version];
 }

@@ -9,7 +9,7 @@
 
 enum { NONCE_LEN = 24, TAG_LEN = 16, AAD_LEN = 14 + 16 + 4 * 8 };
 
-_Static_assert(NONCE_LEN + TAG_LEN == ENCRYPTION_OVERHEAD, "overhead is the nonce plus the tag");
+static_assert(NONCE_LEN + TAG_LEN == ENCRYPTION_OVERHEAD, "overhead is the nonce plus the tag");
 
 static void encode_aad(const struct encryption_context *context, uint8_t out[AAD_LEN])
 {

@@ -20,9 +20,9 @@ struct command_end {
 };
 
 /* Execute `argv`, or explain why that failed and exit as a shell would. */
-_Noreturn void command_exec_program(char *const *argv, bool is_in_image);
+[[noreturn]] void command_exec_program(char *const *argv, bool is_in_image);
 /* Open the output files, create the container unless `image` is NULL, and become the command. */
-_Noreturn void command_exec(const struct job_plan *plan, struct attempt_image *image);
+[[noreturn]] void command_exec(const struct job_plan *plan, struct attempt_image *image);
 /* The same in a child, until it exits. `read_stdin` may be NULL. From then on, this process is a
  * subreaper and all signals are blocked. */
 struct command_end command_run(const struct job_plan *plan, struct attempt_image *image,

@@ -1,8 +1,6 @@
 /* The processes below this one, which must be a subreaper. */
 #pragma once
 
-#include <stdbool.h>
-
 /* Reap those that have exited, and return whether any is left. */
 bool descendants_remain(void);
 void descendants_signal(int number);

@@ -24,7 +24,7 @@
 static volatile sig_atomic_t final_status;
 
 /* End as a process with this wait status did. */
-static _Noreturn void exit_like(int status)
+[[noreturn]] static void exit_like(int status)
 {
 	sigset_t others;
 
@@ -103,7 +103,8 @@ static void await_descendants(const struct job_plan *plan, const struct file_ste
 }
 
 /* It saves no checkpoint, which may be half written. */
-static _Noreturn void pack_after_kill(const struct job_plan *plan, const struct file_steps *files)
+[[noreturn]] static void pack_after_kill(const struct job_plan *plan,
+					 const struct file_steps *files)
 {
 	prctl(PR_SET_NAME, "witan-job");
 	id_range_enter();

@@ -26,4 +26,4 @@ struct file_steps {
 
 /* Ends like the command, or with 125 if only one of its own steps failed. `files` is NULL for a plan
  * without files. */
-_Noreturn void supervise(const struct job_plan *plan, const struct file_steps *files);
+[[noreturn]] void supervise(const struct job_plan *plan, const struct file_steps *files);

@@ -1,7 +1,6 @@
 /* Waits for the processes that have outlasted the command, and are still writing its results. */
 #pragma once
 
-#include <stdbool.h>
 #include <sys/stat.h>
 
 #include "core/base/bytes.h"

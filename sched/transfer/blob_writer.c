@@ -33,7 +33,7 @@ static void add_lazy_effect(const struct blob_writer *w, struct effect effect,
 
 struct blob_writer *blob_writer_open(struct blob_table *table, uint64_t token, uint32_t uid)
 {
-	struct blob_writer *w = aligned_alloc(_Alignof(struct blob_writer), sizeof(*w));
+	struct blob_writer *w = aligned_alloc(alignof(struct blob_writer), sizeof(*w));
 
 	must(w);
 	*w = (struct blob_writer){

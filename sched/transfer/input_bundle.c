@@ -396,7 +396,7 @@ static struct input_bundle *find_or_start(struct transfer *t, const struct blob_
 	}
 	if (active >= BUNDLES_MAX)
 		return NULL;
-	b = aligned_alloc(_Alignof(struct input_bundle), sizeof(*b));
+	b = aligned_alloc(alignof(struct input_bundle), sizeof(*b));
 	must(b);
 	*b = (struct input_bundle){.next = t->input_bundles, .id = *id};
 	buffer_init(&b->page, FRAME_MAX);

@@ -487,7 +487,7 @@ static void advance(struct transfer *t, struct result_pull *pull)
 static struct result_pull *start_pull(struct transfer *t, struct result_pull **link,
 				      const struct copy_task *task)
 {
-	struct result_pull *pull = aligned_alloc(_Alignof(struct result_pull), sizeof(*pull));
+	struct result_pull *pull = aligned_alloc(alignof(struct result_pull), sizeof(*pull));
 	const struct blob *blob = blob_table_find(&t->table, &task->copy.blob);
 
 	must(pull);

@@ -36,7 +36,7 @@ enum blob_state verify_start(struct transfer *t, const struct blob_id *id)
 	}
 	if (!unused)
 		return BLOB_PENDING;
-	struct verification *v = aligned_alloc(_Alignof(struct verification), sizeof(*v));
+	struct verification *v = aligned_alloc(alignof(struct verification), sizeof(*v));
 
 	must(v);
 	*v = (struct verification){.id = *id};

@@ -22,7 +22,6 @@
  *  3. A lease expires lease_ms after the request was sent, not after the grant arrived. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/base/limits.h"

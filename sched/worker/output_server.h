@@ -13,7 +13,6 @@
  * readers on other connections are served. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/queue.h>
 

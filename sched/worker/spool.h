@@ -24,7 +24,6 @@
  * may stand for hours of work that finished during a partition. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include <sys/queue.h>

@@ -24,7 +24,6 @@
  *     assignment is refused if another attempt may start, and else reported as exit code 137. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/base/gpu_list.h"

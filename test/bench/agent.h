@@ -16,7 +16,7 @@ struct agent {
 
 double now_s(void);
 /* Ends the agents that were started, and the program, with a sentence. */
-_Noreturn void give_up(const char *format, ...) __attribute__((format(printf, 1, 2)));
+[[noreturn]] void give_up(const char *format, ...) __attribute__((format(printf, 1, 2)));
 
 /* Makes the directory and starts `witan scheduler` there with `args` (NULL at the end) beside what any needs. All have
  * one key; a founder begins a cluster. */

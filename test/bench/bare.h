@@ -1,7 +1,6 @@
 /* A log's disk with nothing around it: a file whose bytes were written before, so that a sync is one write and nothing else. */
 #pragma once
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 struct bare_log {

@@ -3,7 +3,6 @@
 #pragma once
 
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 
@@ -39,7 +38,7 @@ struct stage {
 struct stage *stage_open(void);
 uint64_t bench_now_us(void);
 /* Ends the program with a sentence. */
-_Noreturn void bench_fail(const char *format, ...) __attribute__((format(printf, 1, 2)));
+[[noreturn]] void bench_fail(const char *format, ...) __attribute__((format(printf, 1, 2)));
 
 /* voter.c: one node of the store, in this process, until it is told to end. */
 struct id voter_id(uint32_t number);

@@ -1,7 +1,6 @@
 /* Debian's gearmand doing the same work: its workers start /bin/true for each job, its clients wait for each result. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

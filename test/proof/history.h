@@ -12,7 +12,6 @@
  * it against a search through all orders. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 enum op_kind {

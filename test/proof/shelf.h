@@ -1,7 +1,6 @@
 /* A node's disk in a small world: what a read shows, and what survives when the power goes. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -5,7 +5,6 @@
  * files come back. After every step watch.c checks the invariants numbered in sched/store/embedded/embedded.h. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>

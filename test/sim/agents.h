@@ -1,7 +1,6 @@
 /* The simulator's --agents mode: a loaded cluster of `witan agent` heals itself under churn. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct host;

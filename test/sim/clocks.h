@@ -1,7 +1,6 @@
 /* `sim --clocks`: wall clocks that step by hours and are corrected later. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/base/bytes.h"

@@ -1,7 +1,6 @@
 /* The simulator's --health mode: compares what each node reports with the injected faults. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Run `rounds` outages, and print the first wrong report. Returns true if there was none. */

@@ -1,7 +1,6 @@
 /* The simulator's --keys mode: the life of a cluster's credentials, under load and crashes. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Any 18 consecutive seeds combine every fault with every phase. `store` is NULL for the embedded

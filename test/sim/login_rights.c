@@ -14,7 +14,7 @@
 #include "sched/proto/messages/output_protocol.h"
 
 #define USERS "alice:1000,bob"
-_Static_assert(TRIAL_OWNER_UID == 1000, "USERS names it");
+static_assert(TRIAL_OWNER_UID == 1000, "USERS names it");
 
 static int call_as_root(struct trial *t, uint8_t method, enum err encoded)
 {

@@ -1,7 +1,6 @@
 /* The simulator's --replace mode: every machine of a loaded cluster is replaced repeatedly. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Replace each machine `rounds` times, and print the figures or the failure. Returns true if the

@@ -1,7 +1,6 @@
 /* sim --retention: random histories of jobs with results, compared with retention_model.h. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Also prints how often each kind of event occurred. Ten or more seeds must have them all. */

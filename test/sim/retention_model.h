@@ -13,8 +13,6 @@
  * test/lab/jobs/combination/retention_model.py calls these functions too. */
 #pragma once
 
-#include <stdbool.h>
-
 #define MODEL_JOBS_MAX 4096
 #define MODEL_NO_INPUT (-1)
 

@@ -1,8 +1,6 @@
 /* Shows that no decision depends on the text of a reason. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "core/base/bytes.h"
 
 struct sim;

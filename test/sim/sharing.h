@@ -1,7 +1,6 @@
 /* sim --sharing N: the transfer cores of a director and N workers pass one upload on, over limited links. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Without `has_faults`, this prints the time against that of one worker. */

@@ -29,7 +29,6 @@
  *   daily.c    a day, and no alarm that was not due */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 

@@ -5,7 +5,6 @@
  * own. What a run has to say are lines, each with its key in front, appended to one file: what is there is not run again. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "test/swim/world.h"

@@ -2,7 +2,6 @@
  * happens follows from one seed. Built to be fast: a run of the papers' experiments takes a fraction of a second. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

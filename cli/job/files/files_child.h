@@ -1,7 +1,6 @@
 /* Runs witan-files for the CLI, connected by a pipe. Functions print their errors. */
 #pragma once
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 #include "core/base/bytes.h"

@@ -1,7 +1,6 @@
 /* Decides whether a file that holds a sweep's data for later may grow. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Whether the file may reach `size`, and its file system still has `free_bytes` for others. */

@@ -2,7 +2,6 @@
  * ten seconds. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct transfer_meter {

@@ -5,7 +5,6 @@
 #pragma once
 
 #include <limits.h>
-#include <stdbool.h>
 
 #include "core/base/bytes.h"
 #include "core/base/id.h"

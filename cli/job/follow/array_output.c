@@ -385,7 +385,7 @@ static int shorten_queue(struct array_output *a, struct queue *queue, uint32_t c
 	uint32_t size = PREFETCH_BATCH_MAX;
 
 	while (queue->count > count && !a->is_closed) {
-		uint32_t taken;
+		uint32_t taken = 0;
 		const int code = take_batch_in_order(a, queue->positions,
 						     (uint32_t)min_u64(queue->count, size), &taken);
 

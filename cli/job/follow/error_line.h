@@ -1,8 +1,6 @@
 /* Picks the line of a job's stderr that says what went wrong. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "core/base/bytes.h"
 
 struct error_line {

@@ -2,8 +2,6 @@
  * output. Tasks share one client and recognize their responses by request id. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "cli/client/local.h"
 #include "cli/job/follow/exec_output.h"
 #include "sched/api/jobs.h"

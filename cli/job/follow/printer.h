@@ -3,7 +3,6 @@
  * For --tail, output is buffered until printer_flush_tail(); after that it is written at once. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 

@@ -2,8 +2,6 @@
  * A job that ends within a second produces none. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "sched/api/jobs.h"
 
 #define PROGRESS_DELAY_MS       1000  /* shorter waits and jobs are not reported */

@@ -2,7 +2,6 @@
 #include "cli/job/submit/parse_time.h"
 
 #include <fnmatch.h>
-#include <stdbool.h>
 #include <string.h>
 #include <time.h>
 

@@ -1,7 +1,6 @@
 /* Parses the times given to --at, --since and --until. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/base/err.h"

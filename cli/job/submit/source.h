@@ -2,7 +2,6 @@
  * `calendar put`. Functions that return an exit code print their errors. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "cli/job/submit/submission.h"

@@ -3,7 +3,6 @@
  * The command, its secrets and the shared files make the *version* of a sweep. Each row may have its own input too. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Hashes are odd, so none equals these. */

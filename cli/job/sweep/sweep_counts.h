@@ -1,7 +1,6 @@
 /* The counts of a sweep or of several jobs, the time left, and the text that shows them. No I/O. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct sweep_counts {

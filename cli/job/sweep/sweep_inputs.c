@@ -28,7 +28,7 @@
 
 #define OTHER_HELPER_MESSAGE "witan-files is of another version"
 
-_Static_assert(DIGEST_UNREADABLE == ORIGIN_UNREADABLE, "a digest is used as it is");
+static_assert(DIGEST_UNREADABLE == ORIGIN_UNREADABLE, "a digest is used as it is");
 
 static uint64_t mix(uint64_t hash, struct bytes more)
 {

@@ -70,7 +70,7 @@ static bool start_thread(void *(*function)(void *), void *argument)
 	return true;
 }
 
-static _Noreturn void *accept_programs(void *unused)
+[[noreturn]] static void *accept_programs(void *unused)
 {
 	(void)unused;
 	for (;;) {

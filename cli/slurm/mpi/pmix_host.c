@@ -10,7 +10,7 @@
 #include "cli/slurm/options/request.h"
 #include "core/os/fd.h"
 
-#define FUNCTION(name) (__extension__(__typeof__(name) *) dlsym(host.library, #name))
+#define FUNCTION(name) (__extension__(typeof(name) *) dlsym(host.library, #name))
 #define TEXT(name, text)                                                                           \
 	{                                                                                          \
 		.key = name, .value = { PMIX_STRING, .data.string = (char *)(text) }               \

@@ -13,7 +13,7 @@
 #define LOGIN_TIMEOUT_S 120
 
 /* Like `su -`, it marks the login shell by its name, because csh takes no -c after -l. */
-static _Noreturn void become_login_shell(void)
+[[noreturn]] static void become_login_shell(void)
 {
 	const struct passwd *user = getpwuid(getuid());
 	const bool has_shell = user && strstr(basename(user->pw_shell), "sh"); /* not nologin */

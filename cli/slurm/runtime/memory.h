@@ -1,7 +1,6 @@
 /* Lets the supervisor outlast and notice a kill for the job's memory limit. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* False unless this process's cgroup has exactly that limit, since another may be shared. */

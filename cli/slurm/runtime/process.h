@@ -25,7 +25,7 @@ struct words slurm_exported_environment(const struct slurm_options *options);
 int slurm_catch_signals(void);
 int slurm_next_signal(int fd); /* 0 if there is none */
 /* In a child: restore the signals, set the limits, and run the command or exit with errno. */
-_Noreturn void slurm_exec(const struct words *command, const struct slurm_rlimits *limits);
+[[noreturn]] void slurm_exec(const struct words *command, const struct slurm_rlimits *limits);
 /* Prints any error and returns -1. `none` is /dev/null. */
 int slurm_open_output(const char *path, bool append);
 void slurm_raise_file_limit(void);

@@ -121,7 +121,7 @@ static bool is_interactive(const struct slurm_step *step, uint32_t index)
 	return step->terminal_size > 0 && slurm_step_rank(step, index) == 0;
 }
 
-static _Noreturn void become_task(const struct slurm_step *step, uint32_t index, int pipes[3][2])
+[[noreturn]] static void become_task(const struct slurm_step *step, uint32_t index, int pipes[3][2])
 {
 	for (int fd = 0; fd < 3; fd++)
 		dup2(pipes[fd][fd > 0], fd);

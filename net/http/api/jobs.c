@@ -17,7 +17,7 @@
 static const char *const states[] = {"pending",  "scheduled", "queued",     "executing", "stopping",
 				     "stopped",  "failing",   "failed",     "aborting",  "aborted",
 				     "executed", "done",      "cancelling", "cancelled", NULL};
-_Static_assert(sizeof(states) / sizeof(*states) == JOB_STATE_COUNT, "a state has no name");
+static_assert(sizeof(states) / sizeof(*states) == JOB_STATE_COUNT, "a state has no name");
 
 /* JOB_NONE for an unknown name. */
 static enum job_state parse_state(const char *name)

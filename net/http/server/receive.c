@@ -7,9 +7,9 @@
 #include "net/http/base/credentials.h"
 #include "net/http/server/request.h"
 
-_Static_assert(HTTP_BODY_MAX >> 20 == 2 && HTTP_URL_MAX >> 10 == 8 &&
-		       HTTP_HEADERS_MAX >> 10 == 16 && HTTP_FIELDS_MAX == 100,
-	       "the messages in this file state these limits");
+static_assert(HTTP_BODY_MAX >> 20 == 2 && HTTP_URL_MAX >> 10 == 8 && HTTP_HEADERS_MAX >> 10 == 16 &&
+		      HTTP_FIELDS_MAX == 100,
+	      "the messages in this file state these limits");
 
 static const char body_too_large[] =
 	"the body is larger than 2 MiB; /v1/uploads takes larger content in parts";

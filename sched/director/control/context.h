@@ -3,7 +3,6 @@
  * The model is updated by the modules that make decisions. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/base/must.h"

@@ -1,7 +1,6 @@
 /* The timestamps of the director's decisions, which order them in the replicated state. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct director;

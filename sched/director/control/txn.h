@@ -6,7 +6,6 @@
  * outcome. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "sched/director/control/module.h"

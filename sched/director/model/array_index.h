@@ -12,7 +12,6 @@
  *  2. An array is dirty whenever it may need a decision other than starting an element. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/queue.h>
 

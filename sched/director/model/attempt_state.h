@@ -3,8 +3,6 @@
  * reset for each attempt and on each new director. attempt_state.c lists the allowed transitions. */
 #pragma once
 
-#include <stdbool.h>
-
 struct job;
 struct job_entry;
 

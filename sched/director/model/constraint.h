@@ -3,8 +3,6 @@
  * matches a worker until gossip has delivered its node info. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "core/base/pack.h"
 #include "core/config/selector.h"
 #include "sched/director/model/worker_table.h"

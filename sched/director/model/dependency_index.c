@@ -8,8 +8,8 @@
 #include "core/base/must.h"
 #include "sched/proto/files/job_inputs.h"
 
-_Static_assert(offsetof(struct dependent, job) == 0, "id_compare reads the first field");
-_Static_assert(offsetof(struct prerequisite, job) == 0, "id_compare reads the first field");
+static_assert(offsetof(struct dependent, job) == 0, "id_compare reads the first field");
+static_assert(offsetof(struct prerequisite, job) == 0, "id_compare reads the first field");
 
 static void *tree_find(void *const *root, struct id id)
 {

@@ -7,7 +7,6 @@
  *     that evaluation asked to wait for more of them to end. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/queue.h>
 

@@ -2,7 +2,6 @@
  * sched/director/control/workers/failing_workers.h has the rule. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/base/id.h"

@@ -20,7 +20,7 @@
 /* Of a job's record and key, apart from its longer fields. */
 #define RECORD_BASE_SIZE 300u
 
-_Static_assert(offsetof(struct job_entry, queue_node) == 0, "nodes are cast to entries");
+static_assert(offsetof(struct job_entry, queue_node) == 0, "nodes are cast to entries");
 
 void job_index_init(struct job_index *index, struct worker_table *workers)
 {

@@ -13,7 +13,7 @@
 /* For the row of a change's idempotency key. */
 #define KEY_BYTES_MAX 128u
 
-_Static_assert(JOB_RECORD_MAX + COMPANION_BYTES_MAX <= BATCH_MAX, "a job record must fit a batch");
+static_assert(JOB_RECORD_MAX + COMPANION_BYTES_MAX <= BATCH_MAX, "a job record must fit a batch");
 
 void pending_batches_init(struct pending_batches *batches)
 {

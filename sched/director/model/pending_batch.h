@@ -6,7 +6,6 @@
  *  2. Batches are sent in order of creation, with at most PENDING_BATCHES_MAX in flight. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/queue.h>
 

@@ -4,7 +4,6 @@
  * This is not stored. A new director plans these jobs again. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/base/id.h"

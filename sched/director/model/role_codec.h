@@ -9,7 +9,6 @@
  * Times are wall-clock batch stamps. Decoders skip trailing fields added by later versions. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/base/bytes.h"

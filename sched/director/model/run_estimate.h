@@ -3,7 +3,6 @@
  * The estimates come from the records of ended jobs, in any order, so every scheduler has them. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct ended_run {

@@ -1,7 +1,6 @@
 /* An intrusive list of queued jobs, oldest first. Nothing is allocated, and any node can be removed. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/queue.h>
 

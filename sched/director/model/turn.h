@@ -4,7 +4,6 @@
  * earlier jobs, so each job's place is final at some time, and all other places move behind it. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/base/minmax.h"

@@ -1,6 +1,8 @@
 /* The keys, encoding and arithmetic of usage totals. */
 #include "sched/director/model/usage_record.h"
 
+#include <stdckdint.h>
+
 #include "core/base/codec.h"
 #include "core/base/must.h"
 #include "sched/calendar/civil.h"
@@ -98,7 +100,7 @@ uint64_t usage_multiply(uint64_t a, uint64_t b)
 {
 	uint64_t product;
 
-	return __builtin_mul_overflow(a, b, &product) ? UINT64_MAX : product;
+	return ckd_mul(&product, a, b) ? UINT64_MAX : product;
 }
 
 static void add(uint64_t *sum, uint64_t part)

@@ -9,7 +9,7 @@
 #include "core/base/must.h"
 #include "core/base/pack.h"
 
-_Static_assert(WINDOWS_MAX <= 64, "a mask has a bit for each window");
+static_assert(WINDOWS_MAX <= 64, "a mask has a bit for each window");
 
 static int compare_names(const void *left, const void *right)
 {

@@ -6,7 +6,6 @@
  * Invariant: any other group exists exactly while it has a record or a job refers to it. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/base/bytes.h"

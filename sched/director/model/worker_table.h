@@ -12,7 +12,6 @@
  *     queue, and requests without a fence come last. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/queue.h>
 

@@ -1,7 +1,6 @@
 /* How much of some amounts is free, from now on: a step function. Times are in milliseconds. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define NEVER_MS INT64_MAX

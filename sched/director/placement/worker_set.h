@@ -1,7 +1,6 @@
 /* Sets of workers, as bits by worker_entry.table_index. NULL is the empty set. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdlib.h>
 

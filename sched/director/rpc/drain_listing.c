@@ -125,7 +125,7 @@ static void offer_row(struct listing_page *page, const struct drain_row *row)
 	const size_t name_size = strlen(row->name) + 1;
 	uint8_t key[sizeof(row->name) + ID_BYTES_IN_KEY];
 
-	_Static_assert(sizeof(key) <= LISTING_KEY_MAX, "the key fits a cursor");
+	static_assert(sizeof(key) <= LISTING_KEY_MAX, "the key fits a cursor");
 	memcpy(key, row->name, name_size);
 	memcpy(key + name_size, id.b, ID_BYTES_IN_KEY);
 	if (listing_page_offer(page, bytes_of(key, name_size + ID_BYTES_IN_KEY)))

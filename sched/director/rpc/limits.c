@@ -14,7 +14,7 @@
 #define LIMIT_RECORDS_MAX 100000u
 #define LIMITS_TEXT_SIZE  1024u
 
-_Static_assert(OWNER_KEY_MAX <= LISTING_KEY_MAX, "an owner's key is a cursor");
+static_assert(OWNER_KEY_MAX <= LISTING_KEY_MAX, "an owner's key is a cursor");
 
 static bool is_default(const char *key)
 {

@@ -221,7 +221,7 @@ void rpc_list_windows(struct director *d, const struct rpc_request *request,
 		const size_t name_len = strlen(window->name);
 		uint8_t key[sizeof(start) + NAME_MAX_LEN];
 
-		_Static_assert(sizeof(key) <= LISTING_KEY_MAX, "the key fits a cursor");
+		static_assert(sizeof(key) <= LISTING_KEY_MAX, "the key fits a cursor");
 		memcpy(key, &start, sizeof(start));
 		memcpy(key + sizeof(start), window->name, name_len);
 		if (window->end_ms > table->now_ms &&

@@ -162,8 +162,8 @@ const char *job_array_parse_list(struct bytes text, struct buffer *storage, stru
 	struct bytes limit;
 	const struct bytes list = bytes_split(text, '%', &limit);
 
-	_Static_assert(ARRAY_RUNS_MAX == 20000 && ARRAY_INDEX_MAX == 999999999,
-		       "the messages name them");
+	static_assert(ARRAY_RUNS_MAX == 20000 && ARRAY_INDEX_MAX == 999999999,
+		      "the messages name them");
 	if (list.len < text.len &&
 	    (parse_number(&limit, '\0', &max_parallel) != OK || max_parallel == 0))
 		return "a positive number after %";

@@ -5,7 +5,6 @@
  * deleted when the history is full; after that it is only counted in the array's progress. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/base/bytes.h"

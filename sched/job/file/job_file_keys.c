@@ -335,7 +335,7 @@ static const struct key own_keys[] = {
 };
 
 #define OWN_KEY_COUNT (sizeof(own_keys) / sizeof(*own_keys))
-_Static_assert(OWN_KEY_COUNT + JOB_ATTRIBUTES_MAX <= KEYS_MAX, "key_lines has an element per key");
+static_assert(OWN_KEY_COUNT + JOB_ATTRIBUTES_MAX <= KEYS_MAX, "key_lines has an element per key");
 
 /* --- reading a line --- */
 

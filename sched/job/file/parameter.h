@@ -8,7 +8,6 @@
  * On failure the functions return ERR_USAGE and write a message to `error`. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/base/bytes.h"

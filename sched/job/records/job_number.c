@@ -8,7 +8,7 @@
 /* Each is the other's inverse modulo 2^32. */
 #define MULTIPLIER         0x9e3779b1u
 #define INVERSE_MULTIPLIER 0x0e8b2f51u
-_Static_assert((uint32_t)(MULTIPLIER *INVERSE_MULTIPLIER) == 1, "not inverses");
+static_assert((uint32_t)(MULTIPLIER * INVERSE_MULTIPLIER) == 1, "not inverses");
 
 CODEC(job_numbering, FIELD_U32(salt), FIELD_U32(next), FIELD_U64(generation),
       FIELDS_IF_SET(FIELD_U32(old_rules_end)));

@@ -9,7 +9,6 @@
  * sched/director/model/reboot_plan.h has the rules. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/base/id.h"

@@ -1,7 +1,6 @@
 /* A worker's record in the replicated state: its registration and admin state. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/base/bytes.h"

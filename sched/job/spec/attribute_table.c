@@ -254,5 +254,5 @@ const struct job_attribute job_attributes[] = {
 };
 /* clang-format on */
 
-_Static_assert(sizeof(job_attributes) / sizeof(*job_attributes) <= JOB_ATTRIBUTES_MAX,
-	       "raise JOB_ATTRIBUTES_MAX");
+static_assert(sizeof(job_attributes) / sizeof(*job_attributes) <= JOB_ATTRIBUTES_MAX,
+	      "raise JOB_ATTRIBUTES_MAX");

@@ -10,8 +10,8 @@
 #include "core/base/text_value.h"
 #include "sched/proto/files/job_inputs.h"
 
-_Static_assert(ARGV_MAX == 1024 && DEPENDENCIES_MAX == 16384 && RESOURCE_DEVICES_MAX == 64,
-	       "the messages name these limits");
+static_assert(ARGV_MAX == 1024 && DEPENDENCIES_MAX == 16384 && RESOURCE_DEVICES_MAX == 64,
+	      "the messages name these limits");
 
 static const struct item_result added = {ITEM_ADDED, NULL};
 static const struct item_result too_large = {ITEM_TOO_LARGE, "too long"};

@@ -7,7 +7,6 @@
  * There is no cycle detection. Cycles are impossible as long as a job depends only on earlier ones. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/base/bytes.h"

@@ -5,7 +5,6 @@
  * they cannot be told from new ones. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/base/bytes.h"

@@ -4,8 +4,6 @@
  * file, and so without the user's asking. It is therefore no part of what an idempotency key stands for. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "core/base/id.h"
 
 struct job_stdin {

@@ -2,7 +2,6 @@
  * job's events (sched/api/job_events.h); a watcher's command sends the mail. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/base/bytes.h"

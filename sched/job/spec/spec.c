@@ -16,9 +16,9 @@
 #include "sched/proto/protocol_fields.h"
 #include "sched/proto/results/output_gaps.h"
 
-_Static_assert(JOB_SIZE_MAX == 768 << 10 && JOB_TEXT_MAX == 64 << 10 &&
-		       JOB_ARGUMENTS_MAX == 65536 && ARGV_MAX == 1024,
-	       "the messages name these limits");
+static_assert(JOB_SIZE_MAX == 768 << 10 && JOB_TEXT_MAX == 64 << 10 && JOB_ARGUMENTS_MAX == 65536 &&
+		      ARGV_MAX == 1024,
+	      "the messages name these limits");
 
 enum {
 	BASE_FIELDS = 10, /* understood by every version */

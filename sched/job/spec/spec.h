@@ -5,7 +5,6 @@
  * them. Unknown tags are rejected. A spec with extensions also moves its command among them. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/base/bytes.h"

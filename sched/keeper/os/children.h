@@ -10,7 +10,6 @@
  * exited, or until SIGKILL. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/config/job_rlimits.h"

@@ -11,7 +11,6 @@
  * unit's own group, which the kernel refuses while jobs with limits still run below it. */
 #pragma once
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 #include "core/base/limits.h"

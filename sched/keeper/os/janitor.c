@@ -169,7 +169,7 @@ static void remove_matches(DIR *directory, const char *pattern)
 }
 
 /* Runs in a child, which must not keep the keeper's sockets and the jobs' pipes open. */
-static _Noreturn void remove_trash(const struct janitor *janitor)
+[[noreturn]] static void remove_trash(const struct janitor *janitor)
 {
 	if (!enter_namespace(janitor, 1u << CAP_DAC_OVERRIDE | 1u << CAP_FOWNER))
 		_exit(EXIT_FAILURE);

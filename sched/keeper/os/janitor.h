@@ -9,7 +9,6 @@
  * Another child removes the roots of killed containers, whether or not their jobs were isolated. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

@@ -89,7 +89,7 @@ static void measure_spool(const struct children *c, const struct child *child,
 	}
 }
 
-static _Noreturn void run_survey(const struct children *c, struct job_survey *survey)
+[[noreturn]] static void run_survey(const struct children *c, struct job_survey *survey)
 {
 	struct surveyed_job *job = survey->jobs;
 	const struct child *child;

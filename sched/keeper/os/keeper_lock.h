@@ -9,8 +9,6 @@
  *    the keeper has recorded its exit. In a copy that record may be outdated. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "sched/proto/messages/self_test.h"
 
 /* For the keeper, before it starts a job. Returns the descriptor that holds the lock, or -1 with

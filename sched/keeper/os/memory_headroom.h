@@ -2,7 +2,6 @@
  * cgroup that contains them all, such as a pod's. What the kernel can reclaim or swap counts as free. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/base/limits.h"

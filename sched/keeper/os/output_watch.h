@@ -6,7 +6,6 @@
  * All jobs share one `inotify_fd`. If that is -1, idle jobs are polled too. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/base/limits.h"

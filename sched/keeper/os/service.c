@@ -21,7 +21,7 @@
 #define RECEIVE_TIMEOUT_S 10
 
 struct fd_control {
-	_Alignas(struct cmsghdr) char space[CMSG_SPACE(sizeof(int))];
+	alignas(struct cmsghdr) char space[CMSG_SPACE(sizeof(int))];
 };
 
 static bool send_request(int fd, char *const *argv, int listen_fd)

@@ -7,8 +7,6 @@
  * the settings and the identity of a child of the agent, but neither its cgroup nor its sandbox. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "core/base/limits.h"
 #include "sched/keeper/os/delegation.h"
 #include "sched/os/job_namespace.h"

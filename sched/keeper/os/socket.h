@@ -1,8 +1,6 @@
 /* The keeper's Unix socket. Paths may be longer than sun_path. */
 #pragma once
 
-#include <stdbool.h>
-
 /* Listen at `path` with mode 0600, replacing a stale socket. Returns the descriptor or a negative
  * errno: -EADDRINUSE if a keeper is already listening. */
 int keeper_listen(const char *path);

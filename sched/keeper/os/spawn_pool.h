@@ -7,8 +7,6 @@
  * exits. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "sched/spawn/exec.h"
 
 struct spawn_pool;

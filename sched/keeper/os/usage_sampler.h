@@ -6,7 +6,6 @@
  * it has something to decide. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "sched/keeper/os/job_memory.h"

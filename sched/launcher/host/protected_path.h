@@ -1,7 +1,5 @@
 /* Tells whether only root can change a file. */
 #pragma once
 
-#include <stdbool.h>
-
 /* Whether `path` and all directories above it are root's, and writable by nobody else. */
 bool path_is_protected(const char *path);

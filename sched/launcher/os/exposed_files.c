@@ -14,7 +14,7 @@
 
 #define SEARCH_TIMEOUT_MS 1000
 
-static _Noreturn void search(const struct launcher_settings *settings, int answer_fd)
+[[noreturn]] static void search(const struct launcher_settings *settings, int answer_fd)
 {
 	const struct {
 		const char *setting, *command;

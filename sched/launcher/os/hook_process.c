@@ -32,7 +32,7 @@ struct output {
 
 enum outcome { RUNNING, EXITED, TIMED_OUT, INTERRUPTED };
 
-static _Noreturn void execute(const struct hook_process *process, int output_fd, pid_t parent)
+[[noreturn]] static void execute(const struct hook_process *process, int output_fd, pid_t parent)
 {
 	const char *environment[VARIABLES_MAX + 1] = {("PATH=" ROOT_PATH), ("HOME=" ROOT_HOME),
 						      "LANG=C.UTF-8"};

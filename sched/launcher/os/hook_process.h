@@ -2,7 +2,6 @@
  * children, and blocks SIGCHLD. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define HOOK_FAILURE_SIZE 128u

@@ -96,7 +96,7 @@ static void handle_signal(struct server *s, int signal_fd)
 	}
 }
 
-static _Noreturn void serve(const char *config_path)
+[[noreturn]] static void serve(const char *config_path)
 {
 	static struct server s;
 	sigset_t signals;

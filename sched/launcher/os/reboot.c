@@ -15,7 +15,7 @@
 
 #define FIRST_SIGNAL_CODE 129 /* as a shell reports a child that was killed */
 
-static _Noreturn void execute(const char *command, int null_fd)
+[[noreturn]] static void execute(const char *command, int null_fd)
 {
 	static char *const environment[] = {"PATH=" ROOT_PATH, "HOME=" ROOT_HOME, NULL};
 	sigset_t none;

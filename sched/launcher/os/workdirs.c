@@ -422,7 +422,7 @@ void workdirs_name_private(const char *root, struct attempt attempt, uid_t uid, 
 	snprintf(out->tmpdir, sizeof(out->tmpdir), "%s/work/tmp.%d", root, (int)supervisor);
 }
 
-_Noreturn void workdirs_become_cleaner(const struct workdirs *w)
+[[noreturn]] void workdirs_become_cleaner(const struct workdirs *w)
 {
 	char trash[sizeof(w->root) + 8];
 

@@ -73,4 +73,4 @@ void workdirs_discard_unused(const struct workdirs *w, int spool_fd);
 /* Discard all private ones. No job may be running. */
 void workdirs_discard_private(const struct workdirs *w);
 /* Empty the trash, unless another process is doing that, and exit. */
-_Noreturn void workdirs_become_cleaner(const struct workdirs *w);
+[[noreturn]] void workdirs_become_cleaner(const struct workdirs *w);

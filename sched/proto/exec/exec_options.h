@@ -8,7 +8,6 @@
  * set. An unknown tag is ERR_VERSION. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/base/bytes.h"

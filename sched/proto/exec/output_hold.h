@@ -4,7 +4,6 @@
  * output (sched/keeper/output_limit.h), and an ended one is not evicted (sched/worker/output_holds.h). */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "sched/proto/exec/output_index.h"

@@ -116,7 +116,7 @@ enum {
 	AT_HASH = 56,
 };
 
-_Static_assert(AT_HASH + BLOB_HASH_SIZE == INPUT_ENTRY_SIZE, "the fields fill an entry");
+static_assert(AT_HASH + BLOB_HASH_SIZE == INPUT_ENTRY_SIZE, "the fields fill an entry");
 
 void input_entry_encode(const struct input_entry *entry, uint8_t out[INPUT_ENTRY_SIZE])
 {

@@ -2,8 +2,6 @@
  * at the end of a pattern at least one. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "core/base/bytes.h"
 
 /* As in .gitignore. */

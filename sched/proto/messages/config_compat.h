@@ -5,8 +5,6 @@
  * so that versions can be mixed during an upgrade. */
 #pragma once
 
-#include <stdbool.h>
-
 #define CONFIG_DIFF_MAX 160u
 
 /* Return whether any setting differs. `diff` receives each such setting with both values, or "". */

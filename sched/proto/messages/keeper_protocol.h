@@ -23,7 +23,6 @@
  * the message type. Unknown trailing fields are skipped; an unknown type is ERR_VERSION. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/base/bytes.h"

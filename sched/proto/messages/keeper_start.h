@@ -1,8 +1,6 @@
 /* Where an agent finds its keeper, and the options that it starts one with. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "sched/proto/messages/self_test.h"
 
 /* The socket's name in the data directory. The keeper also writes keeper.lock, keeper.sock.pid and,

@@ -5,7 +5,6 @@
  * schedulers, and the director ends it afterwards. Neither lets an attempt start. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/base/bytes.h"

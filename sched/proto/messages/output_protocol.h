@@ -9,7 +9,6 @@
  * Requests may be pipelined. Each repeats all of the reader's state, so it can resume through any node. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/base/bytes.h"

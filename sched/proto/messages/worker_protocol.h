@@ -19,7 +19,6 @@
  * part of its identity. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/base/bytes.h"

@@ -3,9 +3,9 @@
 
 #include "sched/store/http_database/json_body.h"
 
-_Static_assert(DATABASE_VALUE_MAX + 1024 <= 400000, "DynamoDB's item size limit");
-_Static_assert(DATABASE_CHANGES_MAX + 1 <= 100, "DynamoDB's limit of items per transaction");
-_Static_assert(DATABASE_WRITE_MAX + 100 * 1024 <= 4000000, "DynamoDB's transaction size limit");
+static_assert(DATABASE_VALUE_MAX + 1024 <= 400000, "DynamoDB's item size limit");
+static_assert(DATABASE_CHANGES_MAX + 1 <= 100, "DynamoDB's limit of items per transaction");
+static_assert(DATABASE_WRITE_MAX + 100 * 1024 <= 4000000, "DynamoDB's transaction size limit");
 
 /* Start an object that names the table and an item or, if `value` is empty, only its key. */
 static void begin_item(struct url_builder *body, const struct dynamodb_partition *partition,

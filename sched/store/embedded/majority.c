@@ -26,8 +26,8 @@
 /* After the last arrival. Lets machines that start together find an existing cluster first. */
 #define SETTLE_US 2000000u
 
-_Static_assert(EXPECTED_MACHINES_MAX / 2 + 1 <= PROPOSAL_NODES_MAX, "a majority fits a proposal");
-_Static_assert(EXPECTED_MACHINES_MAX <= STORE_MEMBERS_MAX, "the census sees every machine");
+static_assert(EXPECTED_MACHINES_MAX / 2 + 1 <= PROPOSAL_NODES_MAX, "a majority fits a proposal");
+static_assert(EXPECTED_MACHINES_MAX <= STORE_MEMBERS_MAX, "the census sees every machine");
 
 /* What the live machines have reported. Each pointer is an example of its kind, or NULL. */
 struct census {

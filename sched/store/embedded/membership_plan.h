@@ -7,7 +7,6 @@
  * replaces a scheduler only once that has expired. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "sched/store/raft/voters.h"

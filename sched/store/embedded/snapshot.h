@@ -11,7 +11,6 @@
  * witness verifies the checksums without decrypting. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/base/bytes.h"

@@ -6,9 +6,9 @@
 #include "core/base/bytes_ops.h"
 #include "core/base/must.h"
 
-_Static_assert((DATABASE_VALUE_MAX + 2) / 3 * 4 <= FETCH_VALUE_MAX, "a record must fit a value");
-_Static_assert((FETCH_VALUE_MAX + 1024) * DATABASE_PAGE_MAX <= FETCH_RESPONSE_MAX,
-	       "a page must fit a response");
+static_assert((DATABASE_VALUE_MAX + 2) / 3 * 4 <= FETCH_VALUE_MAX, "a record must fit a value");
+static_assert((FETCH_VALUE_MAX + 1024) * DATABASE_PAGE_MAX <= FETCH_RESPONSE_MAX,
+	      "a page must fit a response");
 
 static void copy_key(char to[DATABASE_KEY_MAX + 1], struct bytes key)
 {

@@ -15,7 +15,6 @@
  * wall_us, retired]. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/base/bytes.h"

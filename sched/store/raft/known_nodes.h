@@ -2,7 +2,6 @@
  * witnesses or schedulers. Combines both gossip views with what the nodes report in store messages. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/base/limits.h"

@@ -8,7 +8,6 @@
  * decrease, and eviction keeps resident_size within resident_max. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/base/bytes.h"

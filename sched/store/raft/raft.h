@@ -17,7 +17,6 @@
  * the smaller of the two, because a durable suffix may come from an earlier leader. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/base/rng.h"

@@ -12,7 +12,6 @@
  * empty name is omitted. The first protocol version writes and reads only the first four fields. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/base/bytes.h"

@@ -19,7 +19,6 @@
  * current state, so older files can be deleted once a snapshot covers their entries. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/base/bytes.h"

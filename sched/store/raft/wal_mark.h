@@ -8,7 +8,6 @@
  * can therefore leave it old, invalid or missing, but never ahead of the log. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/base/id.h"

@@ -9,7 +9,7 @@
 #include "sched/director/control/context.h"
 #include "sched/director/control/txn.h"
 
-_Static_assert(CERTIFIED_NODES_MAX > WORKER_TABLE_MAX, "some record can always be replaced");
+static_assert(CERTIFIED_NODES_MAX > WORKER_TABLE_MAX, "some record can always be replaced");
 
 const char *certified_labels_check_available(const struct director *d, uint8_t *code)
 {

@@ -25,10 +25,10 @@
 /* The specs in the three histories of elements take at most half of the state together. */
 #define STATE_PER_HISTORY 6u
 
-_Static_assert(ELEMENT_SIZE_MAX + STEP_RESULTS_BASE_SIZE_MAX + PATTERN_SET_SIZE_MAX +
-			       PARALLEL_STEPS_SIZE_MAX + 2 * OUTPUT_TAIL_MAX + 4096 <=
-		       JOB_RECORD_MAX,
-	       "the largest element must fit a record");
+static_assert(ELEMENT_SIZE_MAX + STEP_RESULTS_BASE_SIZE_MAX + PATTERN_SET_SIZE_MAX +
+			      PARALLEL_STEPS_SIZE_MAX + 2 * OUTPUT_TAIL_MAX + 4096 <=
+		      JOB_RECORD_MAX,
+	      "the largest element must fit a record");
 
 /* --- Starting elements --- */
 

@@ -10,7 +10,6 @@
  * priority is lower. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "sched/director/control/module.h"

@@ -11,8 +11,6 @@
  * whose priority was raised. The element with such an index gets a record too. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "sched/director/model/job_index.h"
 #include "sched/job/job.h"
 #include "sched/job/spec/dependency.h"

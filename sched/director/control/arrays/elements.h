@@ -8,7 +8,6 @@
  * Requests read jobs through a job_view, which hides whether there is a record. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "sched/director/model/job_index.h"

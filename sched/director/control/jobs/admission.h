@@ -8,7 +8,6 @@
  * which may be in the caller's buffer. `code` is then the exit code. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "sched/director/control/module.h"

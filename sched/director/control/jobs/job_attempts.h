@@ -3,7 +3,6 @@
  * These functions only stage changes. Workers are told after the commit (worker_command.h). */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/machine/event.h"

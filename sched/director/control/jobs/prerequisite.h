@@ -1,8 +1,6 @@
 /* Whether one dependency of a job is met. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "sched/job/job.h"
 #include "sched/job/spec/dependency.h"
 

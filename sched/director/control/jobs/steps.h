@@ -1,8 +1,6 @@
 /* A job's progress from one attempt to the next: further steps, retries and the shared workdir. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "sched/director/model/job_index.h"
 #include "sched/director/model/pending_batch.h"
 #include "sched/job/job.h"

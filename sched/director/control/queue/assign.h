@@ -1,8 +1,6 @@
 /* The scheduling loop: has the planner plan the queue, and carries the plan out. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "sched/director/control/module.h"
 #include "sched/director/model/job_index.h"
 #include "sched/director/placement/planner.h"

@@ -2,7 +2,6 @@
  * them like any job with one eligible worker. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "sched/director/control/module.h"

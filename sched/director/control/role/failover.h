@@ -14,7 +14,6 @@
  * expires. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/machine/notification.h"

@@ -5,7 +5,6 @@
  * All requests of one turn share a fence. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "sched/director/control/module.h"

@@ -2,8 +2,6 @@
  * depends on their order. */
 #pragma once
 
-#include <stdbool.h>
-
 struct director;
 
 extern const struct director_module stamp_rewind_module;

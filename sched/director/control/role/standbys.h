@@ -1,7 +1,6 @@
 /* The other schedulers that could take over, as the store reports them to the leader. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/machine/notification.h"

@@ -1,7 +1,6 @@
 /* Follows steps of the director's wall clock. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "sched/director/control/module.h"

@@ -4,8 +4,6 @@
  * from which the next one follows. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "sched/calendar/calendar.h"
 #include "sched/director/model/pending_batch.h"
 #include "sched/director/model/pending_submit.h"

@@ -1,7 +1,6 @@
 /* Reading services: named job files in the replicated state. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "sched/job/file/job_file.h"

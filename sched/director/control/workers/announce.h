@@ -4,7 +4,6 @@
  * again, which is how the director obtains a current inventory. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "sched/director/control/module.h"

@@ -1,8 +1,6 @@
 /* Worker group records and their round-robin cursors in the replicated state. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "sched/director/control/module.h"
 #include "sched/director/model/pending_batch.h"
 #include "sched/job/records/state_key.h"

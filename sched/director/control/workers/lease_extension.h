@@ -14,7 +14,6 @@
  * gets the change with its next lease, which it requests at once when told to attach again. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "sched/director/control/module.h"

@@ -7,7 +7,6 @@
  * outage_grace.h and lease_extension.h let running attempts outlast the lease. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/machine/event.h"

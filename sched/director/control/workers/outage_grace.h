@@ -16,7 +16,6 @@
  *     earlier directors. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "sched/director/control/module.h"

@@ -1,7 +1,6 @@
 /* Stores the pauses of failing_workers.h, so that a new director continues them. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct director;

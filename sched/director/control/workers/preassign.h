@@ -9,7 +9,6 @@
  * on_lost = restart are pre-assigned. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "sched/director/model/job_index.h"

@@ -5,7 +5,6 @@
  * director of it. A cluster has no records until it makes its first copy. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "sched/director/control/module.h"

@@ -4,8 +4,6 @@
  * repeats whatever is still needed (attach.h). */
 #pragma once
 
-#include <stdbool.h>
-
 #include "sched/auth/principal.h"
 #include "sched/director/model/job_index.h"
 #include "sched/director/model/worker_table.h"

@@ -5,8 +5,6 @@
  * when it is staged, and a permission only when it commits. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "sched/director/control/module.h"
 #include "sched/director/model/pending_batch.h"
 #include "sched/director/model/worker_table.h"

@@ -27,7 +27,7 @@ static void expect_and_clear(struct buffer *actual, struct bytes expected)
 #define EXPECT_WIRE(codec, value, literal)                                                         \
 	do {                                                                                       \
 		struct bytes wire = BYTES(literal);                                                \
-		__typeof__(value) decoded;                                                         \
+		typeof(value) decoded;                                                             \
 		struct buffer out;                                                                 \
                                                                                                    \
 		buffer_init(&out, 256);                                                            \

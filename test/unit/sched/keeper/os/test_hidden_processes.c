@@ -52,7 +52,7 @@ static void continue_in_child(void)
 }
 
 /* A chain of three processes. The middle one is not dumpable, like a setuid program. */
-static _Noreturn void run_job(int ready_fd)
+[[noreturn]] static void run_job(int ready_fd)
 {
 	require(setsid() > 0);
 	continue_in_child();

@@ -48,7 +48,7 @@ static int tear_down(void **state)
 
 static void deliver_events(void)
 {
-	_Alignas(struct inotify_event) char events[sizeof(struct inotify_event) + NAME_MAX + 1];
+	alignas(struct inotify_event) char events[sizeof(struct inotify_event) + NAME_MAX + 1];
 
 	while (read(inotify_fd, events, sizeof(events)) > 0)
 		janitor_notify(&janitor, ((const struct inotify_event *)events)->wd, now_us);

@@ -155,7 +155,7 @@ static void expect_growth(enum memory_walk walk, uint64_t wanted)
 static int set_up(void **state)
 {
 	(void)state;
-	job = (__typeof__(job)){.workdir = "/dev/shm/witan-test-XXXXXX"};
+	job = (typeof(job)){.workdir = "/dev/shm/witan-test-XXXXXX"};
 	if (mkdtemp(job.workdir) == NULL)
 		return -1;
 	snprintf(job.file, sizeof(job.file), "%s/file", job.workdir);

@@ -28,7 +28,7 @@ static void *fork_and_pause(void *unused)
 }
 
 /* Leaves an orphan, a child of a second thread, and `extra` children of the main thread. */
-static _Noreturn void run_job(uint32_t extra)
+[[noreturn]] static void run_job(uint32_t extra)
 {
 	pthread_t thread;
 
