@@ -56,7 +56,7 @@ CFLAGS_fuzz  := -O1 -g -fsanitize=fuzzer-no-link,address,undefined -fno-sanitize
 UNIT_CFLAGS_release := -O1 -U_FORTIFY_SOURCE
 LDFLAGS_release := -pie -Wl,-z,relro,-z,now
 LDFLAGS_asan := -fsanitize=address,undefined
-LDFLAGS_asan-clang := $(LDFLAGS_asan) -fuse-ld=lld
+LDFLAGS_asan-clang := $(LDFLAGS_asan) -fuse-ld=lld-22
 LDFLAGS_coverage := --coverage
 LDFLAGS_tsan := -fsanitize=thread
 LDFLAGS_fuzz := -fsanitize=fuzzer,address,undefined

@@ -108,6 +108,15 @@ class Need(unittest.TestCase):
         self.library("available", 1)
         self.assertRegex(self.need("build", code=69), r"missing: one>=2.*\n.*too old")
 
+    def test_program_that_is_too_old_is_refused(self):
+        (self.root / "test/dependencies").write_text("build cc>=16 gcc gcc\nbuild cmake>=4.4 cmake cmake\n")
+        self.program("cc", "echo 'cc (Debian 12.2.0-14+deb12u1) 12.2.0'")
+        self.program("cmake", "echo cmake version 4.3.9")
+        self.assertRegex(self.need("build", code=69), r"missing: cc>=16 cmake>=4.4 .*installation.md")
+        self.program("new-cc", "echo 'gcc (GCC) 16.1.1 20260501 (Red Hat 16.1.1-1)'")
+        self.program("cmake", "echo cmake version 4.10.0")
+        self.assertEqual(self.need("build", CC="new-cc"), "")
+
     def test_tests_go_on_without_their_programs(self):
         self.library("one.pc", 2)
         self.assertRegex(self.need("build", "check", "lab"), r"(?s)Debian .*: lab\nmissing: some-program\n")
