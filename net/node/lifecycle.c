@@ -489,7 +489,10 @@ static void cancel_leave(struct node *n)
 
 static void poll_leave_check(struct node *n)
 {
-	switch (n->lifecycle.shutdown.leave ? leave_check_poll(n) : LEAVE_GO) {
+	const enum leave_verdict verdict =
+		n->lifecycle.shutdown.leave ? leave_check_poll(n) : LEAVE_GO;
+
+	switch (verdict) {
 	case LEAVE_WAIT:
 		n->lifecycle.wake_us = n->now_us + SHUTDOWN_POLL_US;
 		break;

@@ -113,8 +113,8 @@ static enum err print_labelled(struct director *director, struct buffer *out)
 			err = metrics_print_labelled(&demand_gauges[kind], table->groups[i]->name,
 						     table->groups[i]->demand[kind], i == 0, out);
 	for (uint32_t i = 0; err == OK && director_next_calendar_entry(director, &entry); i++)
-		err = metrics_print_labelled(&calendar_gauge, entry.name, entry.has_failed, i == 0,
-					     out);
+		err = metrics_print_labelled(&calendar_gauge, entry.name,
+					     entry.has_failed ? 1u : 0u, i == 0, out);
 	return err;
 }
 
