@@ -1,16 +1,9 @@
 // The rules by which the activity chart is arranged, on seeded random input. It needs no browser.
 import assert from 'node:assert/strict';
-import { cpSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-
-// Node.js 18 takes a file for a module only below a package.json that says so.
-const lib = mkdtempSync(`${tmpdir()}/witan-lib-`);
-cpSync(new URL('../../net/http/assets/lib', import.meta.url), lib, { recursive: true });
-writeFileSync(`${lib}/package.json`, '{"type": "module"}');
-const { COLOURS, ROWS_MAX, assignColours, groupTracks, makeTracks, occupancy, packLanes, thicknessOf } =
-  await import(`${lib}/activity.js`);
-const { indexOutages } = await import(`${lib}/outages.js`);
-rmSync(lib, { recursive: true });
+import {
+  COLOURS, ROWS_MAX, assignColours, groupTracks, makeTracks, occupancy, packLanes, thicknessOf,
+} from '../../net/http/assets/lib/activity.js';
+import { indexOutages } from '../../net/http/assets/lib/outages.js';
 
 let seed = 1;
 function random(limit) {
