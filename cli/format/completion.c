@@ -42,6 +42,8 @@ static void print_settings(FILE *out)
 											  : "VALUE",
 						      .choices = setting->choices};
 
+		if (setting->flags & IGNORED)
+			continue;
 		snprintf(name, sizeof(name), "--%s", setting->name);
 		print_option(&option, out);
 	}

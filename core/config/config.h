@@ -24,8 +24,8 @@
 
 /* Setting flags. SHARED: must be equal on all nodes, and is part of the fingerprint. RELOAD: can
  * change without a restart. SECRET: is never displayed. PAIRS: a list of name=value,
- * which only commas separate. */
-enum { PLAIN = 0, SHARED = 1, RELOAD = 2, SECRET = 4, PAIRS = 8 };
+ * which only commas separate. IGNORED: is accepted, but has no effect and is not documented. */
+enum { PLAIN = 0, SHARED = 1, RELOAD = 2, SECRET = 4, PAIRS = 8, IGNORED = 16 };
 
 /* Setting types:
  *
@@ -294,8 +294,7 @@ enum { PLAIN = 0, SHARED = 1, RELOAD = 2, SECRET = 4, PAIRS = 8 };
 	  "Time for which results and output stay; 0: results until they are fetched")             \
 	X(jobs, SIZE, spool_max, "0", 0, (1ull << 50), PLAIN,                                      \
 	  "Quota for finished jobs' files, and for running jobs' output; 0: a tenth of the disk") \
-	X(jobs, FLAG, keep_unpacked, "no", 0, 1, PLAIN, \
-	  "Keep result files that could not be packed even when a later job needs their room") \
+	X(jobs, FLAG, keep_unpacked, "no", 0, 1, IGNORED, "Has no effect")                         \
 	X(jobs, SIZE, files_max, "0", 0, (1ull << 50), PLAIN,                                      \
 	  "Total size limit for uploaded files on this node; 0: a tenth of the disk")              \
 	X(jobs, FLAG, share_uploads, "yes", 0, 1, PLAIN, \

@@ -134,6 +134,8 @@ enum err config_help(struct buffer *out)
 		char flag[NAME_SIZE], text[512];
 		bool starts_section = strcmp(section, setting->section) != 0;
 
+		if (setting->flags & IGNORED)
+			continue;
 		section = setting->section;
 		(void)snprintf(flag, sizeof(flag), "--%s%s", setting->name,
 			       value_placeholder(setting));

@@ -175,7 +175,7 @@ enum err config_write_default(struct buffer *out)
 		const struct setting *setting = config_setting((enum setting_id)i);
 		char text[512];
 
-		if (setting == config_setting(SETTING_config))
+		if (setting == config_setting(SETTING_config) || (setting->flags & IGNORED))
 			continue;
 		if (strcmp(section, setting->section) != 0) {
 			section = setting->section;

@@ -388,7 +388,6 @@ static enum err open_worker(struct node *n, const struct node_options *options, 
 		.health_check = node_health_check(settings),
 		.hooks = {.timeout_s = settings->hook_timeout_s, .as_root = settings->hook_root},
 		.compress = options->compress,
-		.keeps_unpacked = settings->keep_unpacked,
 		.has_private_tmpdirs = settings->private_tmpdir,
 		.disk_size = options->disk_size,
 	};

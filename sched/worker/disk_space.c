@@ -131,20 +131,6 @@ static bool is_disk_full(const struct worker *w, uint64_t free_bytes)
 	       !id_is_none(promised_find_unpacked(&w->spool));
 }
 
-/* The files of jobs that run as accounts are in launcher_dir. */
-static void offer_unpacked_files(struct worker *w, uint64_t free_bytes)
-{
-	const struct keeper_status *status = &w->keeper_status;
-	uint64_t size = w->space.disk_size;
-
-	if (w->isolation.config.as_submitter && status->launcher_disk.total_bytes > 0) {
-		size = status->launcher_disk.total_bytes;
-		free_bytes = status->launcher_disk.free_bytes;
-	}
-	if (free_bytes < disk_low_bytes(size))
-		result_checks_ask_for_room(w, free_bytes);
-}
-
 bool disk_space_handle_read(struct worker *w, const struct event *event, struct outbox *outbox)
 {
 	const uint64_t free_bytes = event->read.free_bytes; /* 0 if unknown */
@@ -166,8 +152,6 @@ bool disk_space_handle_read(struct worker *w, const struct event *event, struct 
 			   full_disk_reason(w));
 	else if (!w->space.is_full && was_full)
 		outbox_log(outbox, LOG_LEVEL_INFO, "disk has free space again");
-	if (!w->space.keeps_unpacked && free_bytes > 0)
-		offer_unpacked_files(w, free_bytes);
 	w->space.new_free_bytes = free_bytes;
 	promised_exempt_delivered(&w->spool, free_bytes, w->spool_max, outbox);
 	return true;

@@ -60,7 +60,6 @@ struct disk_space {
 	uint64_t expected_bytes, expected_until_us;
 	uint64_t highest_free_bytes; /* since that measurement */
 	bool has_waiter;             /* an attempt waits for the measurement */
-	bool keeps_unpacked;         /* as in worker_config */
 	bool is_full;
 	bool has_quota;
 	bool was_filled; /* a job was killed for that, and the reserve has not been free since */

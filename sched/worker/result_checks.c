@@ -13,8 +13,6 @@
  * a quota is full, every periodic round does that. */
 #define PROMISED_INTERVAL_US UINT64_C(600000000)
 #define ANSWER_TIMEOUT_US    UINT64_C(10000000)
-/* For offered files to show as free space, before others are offered. */
-#define DELETION_WAIT_US     (60 * SECOND_US)
 #define RELEASES_PER_REQUEST 64u
 
 void result_checks_fini(struct worker *w)
@@ -118,14 +116,12 @@ static void add_to_round(struct worker_result_checks *checks, struct attempt att
 			 const struct stored_result *result)
 {
 	GROW(checks->items, checks->capacity, checks->count + 1, 16);
-	checks->items[checks->count++] = (struct result_check){
-		.attempt = attempt,
-		.state = result->state,
-		.owner = result->owner,
-		.is_input = result->is_input,
-		.is_unpacked = result->end == RESULTS_UNPACKED,
-		.is_in_the_way =
-			checks->offer.is_due && attempt_equal(attempt, checks->offer.attempt)};
+	checks->items[checks->count++] =
+		(struct result_check){.attempt = attempt,
+				      .state = result->state,
+				      .owner = result->owner,
+				      .is_input = result->is_input,
+				      .is_unpacked = result->end == RESULTS_UNPACKED};
 }
 
 static void add_released(struct worker *w)
@@ -164,7 +160,6 @@ static void begin_round(struct worker *w, enum check_scope scope, bool finds_exp
 		    held.results->end == RESULTS_UNPACKED || held.results->owner == 0 ||
 		    held.ended_wall_us < cutoff_wall_us)
 			add_to_round(checks, held.attempt, held.results);
-	checks->offer.is_due = false;
 	if (!promised_next(&w->spool, &(struct promised_cursor){0}))
 		checks->next_overdue_us = UINT64_MAX;
 	if (scope >= CHECK_STORED)
@@ -184,47 +179,6 @@ static void send_next_frame(struct worker *w, struct outbox *outbox)
 		frame.items[frame.count++] = checks->items[checks->sent_count++];
 	checks->answer_due_us = w->now_us + ANSWER_TIMEOUT_US;
 	send_checks(w, &frame, outbox);
-}
-
-/* Leaves out an admin's `witan exec`, which may be copying the files. */
-static uint64_t latest_start_wall_us(const struct spool *s)
-{
-	uint64_t latest_us = 0;
-
-	for (uint32_t i = s->idle_count; i < s->count; i++)
-		if (spool_entry_is_running(s->entries[i]) && !s->entries[i]->ignores_full_disk)
-			latest_us = max_u64(latest_us, s->entries[i]->started_wall_us);
-	return latest_us;
-}
-
-static bool find_in_the_way(const struct spool *s, struct attempt *out)
-{
-	const uint64_t started_us = latest_start_wall_us(s);
-
-	for (struct promised_cursor held = {.skips_dormant = true}; promised_next(s, &held);) {
-		if (held.results->end == RESULTS_UNPACKED && held.ended_wall_us <= started_us) {
-			*out = held.attempt;
-			return true;
-		}
-	}
-	return false;
-}
-
-void result_checks_ask_for_room(struct worker *w, uint64_t free_bytes)
-{
-	struct worker_result_checks *checks = &w->result_checks;
-	struct attempt attempt;
-
-	if (!find_in_the_way(&w->spool, &attempt))
-		return;
-	const bool awaits_deletion = !attempt_equal(attempt, checks->offer.attempt) &&
-				     free_bytes <= checks->offer.free_bytes &&
-				     w->now_us < checks->offer.time_us + DELETION_WAIT_US;
-
-	if (awaits_deletion)
-		return;
-	checks->offer = (struct room_offer){attempt, w->now_us, free_bytes, .is_due = true};
-	w->spool.results_changed = true;
 }
 
 void result_checks_turn(struct worker *w, struct outbox *outbox)

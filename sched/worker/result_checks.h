@@ -5,13 +5,6 @@
 #include "core/machine/outbox.h"
 #include "sched/proto/results/result_checks.h"
 
-/* The latest one of result_checks_ask_for_room(). */
-struct room_offer {
-	struct attempt attempt;
-	uint64_t time_us, free_bytes;
-	bool is_due; /* the next round carries it */
-};
-
 struct worker_result_checks {
 	struct result_room room; /* as the director knows it */
 	enum check_scope wanted; /* for the next round */
@@ -19,7 +12,6 @@ struct worker_result_checks {
 	bool has_attached; /* since the agent started */
 	/* The last round of moves in which it reported holding nothing. */
 	uint64_t empty_move_round;
-	struct room_offer offer;
 
 	/* The round in progress. */
 	enum check_scope scope;
@@ -39,9 +31,6 @@ void result_checks_handle_states(struct worker *w, const struct event *event,
 				 struct outbox *outbox);
 /* Call before reporting the end of an attempt, which lets the director send the next job. */
 void result_checks_send_room(struct worker *w, struct outbox *outbox);
-/* On a low disk: offer to delete one attempt's unpacked files, if a job that started after it is
- * running. The director agrees once the job's record says so. */
-void result_checks_ask_for_room(struct worker *w, uint64_t free_bytes);
 void result_checks_turn(struct worker *w, struct outbox *outbox);
 uint64_t result_checks_deadline_us(const struct worker *w);
 /* output_keep_s, as the director expects it. */

@@ -56,7 +56,6 @@ struct worker *worker_open(const struct worker_config *config, const struct disk
 	w->isolation.config = config->isolation;
 	w->space.disk_size = config->disk_size;
 	health_check_init(&w->health_check, &config->health_check);
-	w->space.keeps_unpacked = config->keeps_unpacked;
 	w->tmpdirs.are_wanted = config->has_private_tmpdirs;
 	hooks_init(&w->hooks, &config->hooks);
 	held_terms_init(&w->held_terms);

@@ -74,7 +74,6 @@ struct worker_config {
 	struct hooks_config hooks;
 	bool has_private_tmpdirs;
 	block_coder *compress; /* for result files; may be NULL */
-	bool keeps_unpacked;   /* such result files never give way to later jobs */
 	uint64_t disk_size;    /* in bytes; 0: unknown, so jobs start whatever the free space */
 };
 

@@ -27,14 +27,6 @@ void unpacked_files_remove(struct unpacked_files *files, uint32_t step)
 	}
 }
 
-void unpacked_files_evict(struct unpacked_files *files, uint32_t step)
-{
-	if (!unpacked_files_include(files, step))
-		return;
-	unpacked_files_remove(files, step);
-	files->evicted[step / 8] |= bit_of(step);
-}
-
 bool unpacked_files_were_evicted(const struct unpacked_files *files)
 {
 	for (size_t i = 0; i < sizeof(files->evicted); i++)

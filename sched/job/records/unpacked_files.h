@@ -9,15 +9,14 @@ struct unpacked_files {
 	/* WORKER:PATH of the latest of them, and its step. Empty once those files are given up. */
 	struct bytes directory;
 	uint32_t step;
-	uint8_t evicted[STEPS_MAX /
-			8]; /* those that were deleted, because a later job needed the room */
+	/* Set only in older records: the steps whose files were deleted for a later job. */
+	uint8_t evicted[STEPS_MAX / 8];
 };
 
 /* `directory` is borrowed. */
 void unpacked_files_add(struct unpacked_files *files, uint32_t step, struct bytes directory);
 /* For a step that runs again. */
 void unpacked_files_remove(struct unpacked_files *files, uint32_t step);
-void unpacked_files_evict(struct unpacked_files *files, uint32_t step);
 bool unpacked_files_were_evicted(const struct unpacked_files *files);
 bool unpacked_files_include(const struct unpacked_files *files, uint32_t step);
 uint32_t unpacked_files_count(const struct unpacked_files *files);

@@ -12,7 +12,7 @@ CODEC_TABLE(result_check, result_check,
 	    FIELD_ENUM(state, RESULT_STATE_COUNT),
 	    FIELD_U32(owner),
 	    FIELD_BOOL(is_input),
-	    FIELDS_IF_SET(FIELD_BOOL(is_unpacked), FIELD_BOOL(is_in_the_way)));
+	    FIELDS_IF_SET(FIELD_BOOL(is_unpacked), FIELD_BOOL(unused)));
 
 CODEC(result_checks,
       FIELDS_FENCE(fence),

@@ -40,9 +40,10 @@ struct result_check {
 	/* A hash, or 0 if it is unknown. A worker that recovers an attempt has no assignment to name
 	 * the owner, so the director's answer does. */
 	uint32_t owner;
-	bool is_input;      /* a dependent needs it; in an answer, valid only with an owner */
-	bool is_unpacked;   /* from the worker: it has the files, but no archive */
-	bool is_in_the_way; /* likewise: a later job needs the room of those files */
+	bool is_input;    /* a dependent needs it; in an answer, valid only with an owner */
+	bool is_unpacked; /* from the worker: it has the files, but no archive */
+	/* UPGRADE_FROM(0.6.0): delete this. Its director reads `is_unpacked` only if it follows. */
+	bool unused;
 };
 
 struct result_checks {

@@ -188,7 +188,7 @@ static bool is_needless_checkpoint(const struct director *d, const struct job_en
 
 /* --- Files that could not be packed --- */
 
-static enum result_state check_unpacked(struct director *d, struct job_entry *entry,
+static enum result_state check_unpacked(struct director *d, const struct job_entry *entry,
 					const struct result_check *check)
 {
 	struct job job;
@@ -209,13 +209,8 @@ static enum result_state check_unpacked(struct director *d, struct job_entry *en
 		return RESULT_RELEASED;
 	if (txn_read_job(d, entry, &job) != OK)
 		return check->state;
-	if (!unpacked_files_include(&job.results.unpacked, check->attempt.step))
-		return RESULT_RELEASED;
-	if (!check->is_in_the_way || !may_stage(d, entry))
-		return check->state;
-	unpacked_files_evict(&job.results.unpacked, check->attempt.step);
-	(void)txn_stage_job(d, entry, &job);
-	return check->state; /* the next check finds that committed */
+	return unpacked_files_include(&job.results.unpacked, check->attempt.step) ? check->state
+										  : RESULT_RELEASED;
 }
 
 /* --- Archives --- */
@@ -692,9 +687,7 @@ bool result_retention_has_place(const struct director *d, const struct job_entry
 	return places.has_schedulers || places.has_remaining_worker;
 }
 
-#define EVICTED_TEXT                                                                               \
-	"could not be packed, and were deleted when a later job needed the room; see "             \
-	"keep_unpacked"
+#define EVICTED_TEXT "could not be packed, and were deleted when a later job needed the room"
 
 static const char *describe_term(const struct director *d, const struct job_entry *entry,
 				 bool has_copy)

@@ -167,7 +167,8 @@ static void help_names_every_flag(void **state)
 		char flag[64] = "--";
 
 		strcat(flag, config_setting((enum setting_id)i)->name);
-		assert_non_null(strstr((const char *)b.data, flag));
+		assert_int_equal(strstr((const char *)b.data, flag) == NULL,
+				 (config_setting((enum setting_id)i)->flags & IGNORED) != 0);
 	}
 	assert_non_null(strstr((const char *)b.data,
 			       "--private_port=N                 TCP port for RPC between nodes"));

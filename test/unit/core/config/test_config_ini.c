@@ -201,7 +201,7 @@ static void the_shipped_file_with_every_comment_taken_away_is_the_defaults(void 
 		const struct setting *s = config_setting((enum setting_id)i);
 
 		assert_memory_equal((char *)&c + s->offset, (char *)&plain + s->offset, s->size);
-		if (s->size && i != SETTING_config)
+		if (s->size && i != SETTING_config && !(s->flags & IGNORED))
 			assert_int_equal(c.origin[i], ORIGIN_FILE);
 	}
 	free(text);
