@@ -23,12 +23,17 @@
 
 #define REMEDIES                                                                                   \
 	"Remove the cause, or have their owners fetch them or run `witan job delete-results`;\n"   \
-	"an input stays until its dependents have ended, and a checkpoint until its job is\n"      \
-	"cancelled or archived. An unfinished job must first run again, or be cancelled.\n"        \
+	"an input stays until its dependents have ended. Neither command frees a checkpoint,\n"    \
+	"which stays until its job has succeeded, or is cancelled or archived.\n"                  \
+	"An unfinished job must first run again, or be cancelled.\n"                               \
 	"Then repeat this command"
 #define DRAIN_ADVICE REMEDIES ".\nThe worker stays drained. With --force, this is only a warning."
-#define LEAVE_ADVICE REMEDIES ".\nThe node stays. With --force it leaves, and gives the files up."
-#define DOWN_ADVICE  "The worker does not answer. Start it and repeat this command, or add --force."
+#define STAY_ADVICE  ".\nThe node stays. With --force it leaves, and gives the files up."
+#define LEAVE_ADVICE REMEDIES STAY_ADVICE
+#define UPLOAD_ADVICE                                                                              \
+	"Start another scheduler, or make room in its files_max. Then repeat this "                \
+	"command" STAY_ADVICE
+#define DOWN_ADVICE "The worker does not answer. Start it and repeat this command, or add --force."
 
 static const struct held_results_request list_only = {0};
 
@@ -232,6 +237,8 @@ void node_results_warn_of_output(struct client *c)
 
 static int report_stay(const struct held_results *results)
 {
+	if (held_results_have_inputs(results))
+		return report_results(results, UPLOAD_ADVICE);
 	if (held_results_count(results) > 0)
 		return report_results(results, LEAVE_ADVICE);
 	if (results->running > 0)

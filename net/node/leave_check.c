@@ -4,9 +4,12 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "core/base/bytes_ops.h"
 #include "core/base/must.h"
+#include "core/base/text.h"
 #include "core/machine/respond.h"
 #include "core/proto/node_rpc.h"
+#include "core/proto/release.h"
 #include "gossip/swim.h"
 #include "net/node/internal.h"
 #include "sched/api/workers.h"
@@ -125,6 +128,54 @@ static enum leave_verdict stop_for_checkpoints(struct node *n)
 	return stop_waiting(n);
 }
 
+struct sole_inputs {
+	struct buffer jobs, states;
+	char definitions[HELD_DEFINITIONS_TEXT_MAX];
+};
+
+/* Only the director knows whether a pinned copy of results is still needed. */
+static void add_sole_input(void *context, const struct file_user *user, bool is_pending)
+{
+	struct sole_inputs *inputs = context;
+	const uint8_t state = MOVE_SOLE_INPUT;
+
+	(void)is_pending; /* the time for that is over */
+	if (user->kind == STATE_RESULT_COPY || inputs->states.len == PROMISED_MAX)
+		return;
+	buffer_must_append(&inputs->jobs, bytes_of(&user->job, sizeof(user->job)));
+	buffer_must_append(&inputs->states, bytes_of(&state, sizeof(state)));
+	if (id_is_none(user->job))
+		text_append(inputs->definitions, sizeof(inputs->definitions), "%s%s %s",
+			    inputs->definitions[0] != '\0' ? ", " : "",
+			    user->kind == STATE_SERVICE ? "service" : "calendar entry", user->name);
+}
+
+/* The director's consent may predate the loss of another holder, and an old one ignores uploads. */
+static enum leave_verdict check_own_inputs(struct node *n)
+{
+	struct sole_inputs inputs = {.jobs = BUFFER_INIT(PROMISED_MAX * sizeof(struct id)),
+				     .states = BUFFER_INIT(PROMISED_MAX)};
+	const struct sole_file_search search = {
+		.node = n->identity->id, .visit = add_sole_input, .context = &inputs};
+
+	(void)transfer_find_sole_files(n->transfer, &search, n->now_us);
+	struct held_results results = {.worker = n->identity->id,
+				       .jobs = buffer_bytes(&inputs.jobs),
+				       .is_moving = true,
+				       .move_states = buffer_bytes(&inputs.states)};
+	const bool has_any = inputs.states.len > 0;
+
+	memcpy(results.name, n->info.name, sizeof(results.name));
+	memcpy(results.definitions, inputs.definitions, sizeof(results.definitions));
+	if (has_any) {
+		buffer_clear(&n->leave_check.results);
+		must_ok(held_results_encode(&results, &n->leave_check.results));
+	}
+	buffer_fini(&inputs.jobs);
+	buffer_fini(&inputs.states);
+	return has_any ? stop_waiting(n) : LEAVE_GO;
+}
+
 static void ask_director(struct node *n)
 {
 	const struct node_info *info = swim_node_info(n->views[VIEW_ALL], n->lifecycle.leader);
@@ -142,6 +193,30 @@ static void ask_director(struct node *n)
 
 	outbox_send_request(n->effects, &(struct peer){.id = info->id, .addr = info->addr},
 			    PURPOSE_RPC, LEAVE_CHECK_REQUEST_ID, &request);
+}
+
+/* UPGRADE_FROM(0.6.0): delete this. Its director lists single copies, wherever they are. */
+static bool has_old_director(const struct node *n)
+{
+	const struct node_info *info = swim_node_info(n->views[VIEW_ALL], n->lifecycle.leader);
+
+	return info &&
+	       strncmp(info->version, RELEASE_OLDEST_PEER, strlen(RELEASE_OLDEST_PEER)) == 0;
+}
+
+/* Corrects the director's last answer by this node's own ledger. */
+static void review_verdict(struct node *n, enum own_files own)
+{
+	struct leave_check *check = &n->leave_check;
+	const bool has_lost_holder = own == OWN_FILES_SOLE && !check->had_sole_files;
+
+	check->had_sole_files = own == OWN_FILES_SOLE;
+	if (check->verdict == LEAVE_GO && has_lost_holder)
+		check->verdict = LEAVE_WAIT;
+	if (check->verdict != LEAVE_STAY || own == OWN_FILES_SOLE || !has_old_director(n))
+		return;
+	check->verdict = own == OWN_FILES_SAFE ? LEAVE_GO : LEAVE_WAIT;
+	buffer_clear(&check->results);
 }
 
 static enum leave_verdict decide(struct node *n)
@@ -175,15 +250,17 @@ static enum leave_verdict decide(struct node *n)
 		return LEAVE_GO;
 	}
 	/* The director's answer leaves out the inputs of failed jobs, which are only offered. */
-	const bool is_copying = transfer_check_own_files(n->transfer, check->withdrawn_us,
-							 n->now_us) == OWN_FILES_PENDING;
+	const enum own_files own =
+		transfer_check_own_files(n->transfer, check->withdrawn_us, n->now_us);
+	const bool is_unanswered = n->now_us >= check->answered_us + MOVE_WAIT_US;
 
-	if (check->verdict == LEAVE_GO)
-		return is_copying && !is_late ? LEAVE_WAIT : LEAVE_GO;
-	if (check->verdict == LEAVE_STAY || is_late ||
-	    n->now_us >= check->answered_us + MOVE_WAIT_US)
+	review_verdict(n, own);
+	if (check->verdict == LEAVE_GO && (own != OWN_FILES_PENDING || is_late))
+		return check_own_inputs(n);
+	if (check->verdict == LEAVE_STAY ||
+	    (check->verdict == LEAVE_WAIT && (is_late || is_unanswered)))
 		return stop_waiting(n);
-	ask_director(n);
+	ask_director(n); /* also after its consent, because another holder may fail meanwhile */
 	return LEAVE_WAIT;
 }
 

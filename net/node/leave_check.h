@@ -2,7 +2,8 @@
  * of a needed file.
  *
  * Its worker knows the results that were saved here. A scheduler then withdraws, and asks the director
- * with RPC_WORKER_RESULTS to count the holders of all pinned files again (sched/transfer/ledger.h). */
+ * with RPC_WORKER_RESULTS to count the holders of all pinned files again (sched/transfer/ledger.h).
+ * Its own ledger has to agree. */
 #pragma once
 
 #include "core/machine/event.h"
@@ -19,6 +20,7 @@ struct leave_check {
 	uint64_t next_request_us;
 	uint64_t answered_us;       /* by the director, or 0 */
 	enum leave_verdict verdict; /* from its last answer */
+	bool had_sole_files;        /* by its own ledger, in the previous poll */
 	bool is_going;              /* it only waits to tell a client so */
 	uint64_t client_until_us;   /* a client that follows the leave may ask again until then */
 	struct buffer results;      /* encoded held_results: what keeps, or has kept, the node */

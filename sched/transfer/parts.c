@@ -83,7 +83,9 @@ static enum blob_state want_root(struct transfer *t, const struct blob_id *root,
 	struct blob *blob = blob_table_find(&t->table, root);
 	struct part_list *list = part_list_find(t, root);
 
-	if (root->size + root->parts_size > t->table.quota)
+	/* What was stored before files_max was lowered may be the only copy. */
+	if (root->size + root->parts_size > t->table.quota &&
+	    (!blob || (list && missing_bytes(t, list) > 0)))
 		return BLOB_TOO_LARGE;
 	if (!list) {
 		if (blob)
