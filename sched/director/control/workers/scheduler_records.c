@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "core/base/codec.h"
+#include "sched/api/sole_files.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/role/wall_clock.h"
 #include "sched/director/control/txn.h"
@@ -93,11 +94,33 @@ static void record_live_scheduler(struct director *d, const struct worker_entry 
 	put_record(d, &record);
 }
 
+static void note_sole_file(void *context, const struct file_user *user, bool is_pending)
+{
+	bool *has_any = context;
+
+	(void)user;
+	(void)is_pending;
+	*has_any = true;
+}
+
+static bool may_have_last_copy(const struct director *d, struct id node)
+{
+	bool has_any = false;
+	const struct sole_file_search search = {
+		.node = node, .visit = note_sole_file, .context = &has_any};
+
+	if (!d->config.find_sole_files)
+		return false;
+	return !d->config.find_sole_files(d->config.context, &search) || has_any;
+}
+
 static bool has_expired(const struct director *d, const struct scheduler_record *record)
 {
-	return record->down_since_us != 0 &&
-	       wall_clock_expiry_us(d) >
-		       record->down_since_us + d->config.output_keep_s * SECOND_US;
+	const uint64_t due_us = record->down_since_us + d->config.output_keep_s * SECOND_US;
+
+	if (record->down_since_us == 0 || wall_clock_expiry_us(d) <= due_us)
+		return false;
+	return !may_have_last_copy(d, record->id);
 }
 
 /* Returns the number of schedulers that are down. */

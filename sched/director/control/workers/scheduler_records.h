@@ -1,8 +1,8 @@
 /* The records of schedulers, under the key `scheduler/` + id.
  *
- * A scheduler that is down may return with copies of results until it has been down for
- * output_keep_s, or is removed. The stores forget it much sooner, so only its record tells a new
- * director of it. A cluster has no records until it makes its first copy. */
+ * A scheduler that is down may return with copies of results until it is removed. The stores soon forget
+ * it, so only its record tells a new director of it. That expires after output_keep_s, but not while a
+ * needed file is missing. A cluster has no records until it makes its first copy. */
 #pragma once
 
 #include <stdint.h>

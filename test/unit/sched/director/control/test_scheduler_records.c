@@ -1,4 +1,5 @@
 /* What a new director knows of a scheduler that is down. */
+#include "sched/api/sole_files.h"
 #include "sched/api/workers.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/workers/scheduler_records.h"
@@ -69,6 +70,26 @@ static void return_restarts_the_keeping_time(void **state)
 	assert_true(is_awaited(w));
 }
 
+static bool find_missing_file(void *context, const struct sole_file_search *search)
+{
+	(void)context;
+	search->visit(search->context, &(struct file_user){.kind = STATE_SERVICE}, false);
+	return true;
+}
+
+static void record_stays_while_a_needed_file_is_missing(void **state)
+{
+	struct world *w = *state;
+
+	w->director[0]->config.find_sole_files = find_missing_file;
+	report_scheduler(w, MEMBER_DEAD);
+	world_pass(w, 3 * KEEP_US);
+	assert_true(is_awaited(w));
+	w->director[0]->config.find_sole_files = NULL;
+	world_pass(w, 20 * SECOND);
+	assert_false(is_awaited(w));
+}
+
 static void removal_by_name_ends_the_wait(void **state)
 {
 	struct world *w = *state;
@@ -91,6 +112,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(new_director_waits_for_the_rest_of_the_keeping_time),
 		TEST(return_restarts_the_keeping_time),
+		TEST(record_stays_while_a_needed_file_is_missing),
 		TEST(removal_by_name_ends_the_wait),
 	};
 
