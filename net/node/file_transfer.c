@@ -105,6 +105,10 @@ void node_files_limit_tolerance(const struct node *n, struct store_description *
 		snprintf(text, STORE_TOLERANCE_MAX,
 			 "the loss of one scheduler can lose files: %u without a second copy",
 			 files.single_count);
+	else if (files.unstored_count > 0)
+		snprintf(text, STORE_TOLERANCE_MAX,
+			 "the loss of one worker can lose files: %u that no scheduler could store",
+			 files.unstored_count);
 	else
 		snprintf(text, STORE_TOLERANCE_MAX, "the copies of files are being counted");
 }

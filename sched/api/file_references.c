@@ -31,16 +31,29 @@ static struct record_references references_of_job(const struct job *job)
 	const struct job_checkpoint *checkpoint = &job->checkpoint;
 	const enum blob_need need = need_of(job->state);
 	const bool stays_pinned = need == NEED_RETRY && checkpoint->copy != CHECKPOINT_COPY_OLD;
+	/* A checkpoint is of no use without them. */
+	const enum blob_need input_need =
+		stays_pinned && checkpoint->blob.size > 0 ? NEED_ACTIVE : need;
 	struct record_references found = {
-		.items = {[REFERENCE_UPLOAD] = {row_files_stored_upload(&job->spec), need},
-			  [REFERENCE_INPUT] = {job->spec.exec_options.files.input, need},
+		.items = {[REFERENCE_UPLOAD] = {row_files_stored_upload(&job->spec), input_need},
+			  [REFERENCE_INPUT] = {job->spec.exec_options.files.input, input_need},
 			  [REFERENCE_CHECKPOINT] = {checkpoint_pinned_blob(checkpoint),
 						    stays_pinned ? NEED_ACTIVE : need}}};
 
+	found.is_unstored = need == NEED_ACTIVE && !id_is_none(checkpoint_holder(job)) &&
+			    checkpoint->copy != CHECKPOINT_COPY_SPARE;
 	if (need != NEED_NONE && checkpoint_is_relayed(checkpoint))
 		found.items[REFERENCE_SPARE_CHECKPOINT] =
 			(struct file_reference){checkpoint->blob, NEED_RETRY};
 	return found;
+}
+
+static struct record_references references_of_copy(const struct result_copy *copy)
+{
+	return (struct record_references){
+		.items[REFERENCE_INPUT] = {copy->blob, need_of_copy(copy)},
+		.is_unstored = copy->needed && !result_copy_is_pinned(copy) &&
+			       copy_state_is_outstanding(copy->state)};
 }
 
 struct record_references references_in_record(struct bytes key, struct bytes record)
@@ -57,8 +70,7 @@ struct record_references references_in_record(struct bytes key, struct bytes rec
 	if (kind == STATE_JOB && job_decode(record, &job) == OK)
 		return references_of_job(&job);
 	if (kind == STATE_RESULT_COPY && result_copy_decode(record, &copy) == OK)
-		found.items[REFERENCE_INPUT] =
-			(struct file_reference){copy.blob, need_of_copy(&copy)};
+		return references_of_copy(&copy);
 	if (kind == STATE_SERVICE && service_record_decode(record, &service) == OK)
 		*upload = (struct file_reference){stored_upload_find(service.text), NEED_ACTIVE};
 	if (kind == STATE_CALENDAR && calendar_record_decode(record, &entry) == OK)

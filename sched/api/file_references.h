@@ -26,6 +26,7 @@ enum reference_role {
 
 struct record_references {
 	struct file_reference items[REFERENCE_COUNT];
+	bool is_unstored; /* it has a file that is to be pinned, but that only a worker has */
 };
 
 struct record_references references_in_record(struct bytes key, struct bytes record);

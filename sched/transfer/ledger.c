@@ -13,6 +13,8 @@
 /* The pause before those who lack a blob are asked again. */
 #define RETRY_PAUSE_US           (3 * SECOND_US)
 #define RETRY_PAUSE_PER_ENTRY_US 2000u
+/* Longer than the director's pause between searches for what keeps an absent node. */
+#define WATCH_US (3600 * SECOND_US)
 /* A scheduler that has just joined may still be receiving the state. */
 #define CATCH_UP_US (10 * SECOND_US)
 
@@ -149,6 +151,8 @@ void ledger_finish_scan(struct transfer *t)
 	for (uint32_t i = 0; i < ledger->peer_count; i++)
 		ledger->peers[i].cursor = 0;
 	ledger->scan_serial++;
+	ledger->unstored_count = ledger->next_unstored_count;
+	ledger->next_unstored_count = 0;
 	ledger->is_cut = ledger->is_scan_cut;
 	ledger->is_scan_cut = false;
 	if (ledger->joined_us != UINT64_MAX && !scan_is_awaited(t))
@@ -224,7 +228,25 @@ void ledger_recount(struct transfer *t)
 	scan_await(t);
 }
 
+void ledger_watch_holders(struct transfer *t)
+{
+	struct ledger *ledger = t->ledger;
+	const bool is_watching = t->now_us < ledger->asks_holders_until_us;
+
+	ledger->asks_holders_until_us = t->now_us + WATCH_US;
+	if (is_watching)
+		return;
+	for (uint32_t i = 0; i < ledger->peer_count; i++)
+		ask_again(ledger, &ledger->peers[i]);
+	ledger->retry_us = t->now_us;
+}
+
 /* --- Questions and answers --- */
+
+static bool asks_holders(const struct transfer *t)
+{
+	return t->now_us < t->ledger->asks_holders_until_us;
+}
 
 static void send_request(struct transfer *t, struct ledger_request *request)
 {
@@ -264,7 +286,7 @@ static void take_answer(struct transfer *t, struct ledger_peer *peer,
 		.holding = (uint8_t)holding, .is_asked = true, .is_fresh = true};
 	if (holding == HOLDING_COPYING)
 		send_request(t, request);
-	else if (holding != HOLDING_HELD && ledger->retry_us == UINT64_MAX)
+	else if ((holding != HOLDING_HELD || asks_holders(t)) && ledger->retry_us == UINT64_MAX)
 		ledger->retry_us = t->now_us + RETRY_PAUSE_US +
 				   (uint64_t)ledger->count * RETRY_PAUSE_PER_ENTRY_US;
 }
@@ -289,12 +311,12 @@ void ledger_step(struct transfer *t, const struct event *event)
 	}
 }
 
-static void retry_failures(struct ledger *ledger, struct ledger_peer *peer)
+static void repeat_questions(const struct transfer *t, struct ledger_peer *peer)
 {
-	for (uint32_t slot = 0; slot < ledger->count; slot++) {
+	for (uint32_t slot = 0; slot < t->ledger->count; slot++) {
 		struct ledger_answer *answer = &peer->answers[slot];
 
-		if (answer->is_fresh && answer->holding != HOLDING_HELD &&
+		if (answer->is_fresh && (answer->holding != HOLDING_HELD || asks_holders(t)) &&
 		    answer->holding != HOLDING_COPYING)
 			answer->is_asked = false;
 	}
@@ -327,7 +349,7 @@ void ledger_turn(struct transfer *t)
 		struct ledger_peer *peer = &ledger->peers[i];
 
 		if (is_retry_due)
-			retry_failures(ledger, peer);
+			repeat_questions(t, peer);
 		for (uint32_t k = 0; k < LEDGER_WINDOW && t->schedulers[i].live; k++) {
 			struct ledger_request *request = &peer->requests[k];
 

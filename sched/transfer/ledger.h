@@ -3,8 +3,8 @@
  *
  * The scan enters the blobs, and says which are here. Each other scheduler is asked with
  * RPC_BLOB_COPY, which also makes it fetch what it lacks. A pinned blob is never evicted, so a holder
- * is asked again only if gossip has news of it, or in a recount. The others are asked until they
- * have it.
+ * is asked again only if gossip has news of it, in a recount, or while somebody asks about a scheduler
+ * that is down: it may have deleted a damaged copy. The others are asked until they have it.
  *
  * A scheduler that leaves first withdraws: from then on, it says so in every answer. Only then does
  * it ask for a recount. So of two that leave, at most one can count on the other, and that other
@@ -67,8 +67,13 @@ struct ledger {
 	bool was_alone; /* blobs that no scan has entered may have been admitted with one copy */
 	uint64_t joined_us; /* when this node last stopped being alone; UINT64_MAX while it is */
 	uint64_t recounted_us;
+	uint64_t asks_holders_until_us;
+	/* Of the last scan, and of the current one: the pinned files that only a worker has. */
+	uint32_t unstored_count, next_unstored_count;
 	uint64_t retry_us; /* UINT64_MAX if there is nobody to ask again */
 };
 
+/* Discard the holders' old answers, and keep the new ones recent for a while. */
+void ledger_watch_holders(struct transfer *t);
 /* NULL if the blob is not pinned. */
 struct ledger_entry *ledger_find(const struct ledger *ledger, const struct blob_id *id);

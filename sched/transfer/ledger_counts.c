@@ -68,12 +68,22 @@ static bool is_complete(const struct transfer *t)
 	return !scan_is_awaited(t) && !t->ledger->is_cut;
 }
 
+static bool is_running(const struct transfer *t, struct id node)
+{
+	for (uint32_t i = 0; i < t->scheduler_count; i++)
+		if (id_equal(t->schedulers[i].peer.id, node))
+			return t->schedulers[i].live;
+	return id_equal(node, t->config.self);
+}
+
 bool transfer_find_sole_files(struct transfer *t, const struct sole_file_search *search,
 			      uint64_t now_us)
 {
 	t->now_us = now_us;
 	if (search->is_new_leave)
 		ledger_recount(t);
+	if (!is_running(t, search->node))
+		ledger_watch_holders(t);
 	for (uint32_t slot = 0; slot < t->ledger->count; slot++) {
 		const struct ledger_entry *entry = &t->ledger->entries[slot];
 		const enum dependence dependence = find_dependence(t, slot, search->node);
@@ -165,8 +175,11 @@ static uint32_t tolerance_of(const struct transfer *t, uint32_t slot)
 struct file_tolerance transfer_file_tolerance(const struct transfer *t)
 {
 	const bool may_miss_files = t->ledger->was_alone && t->table.count > 0;
-	struct file_tolerance result = {.failures = may_miss_files ? 0 : UINT32_MAX};
+	struct file_tolerance result = {.failures = UINT32_MAX,
+					.unstored_count = t->ledger->unstored_count};
 
+	if (may_miss_files || result.unstored_count > 0)
+		result.failures = 0;
 	for (uint32_t slot = 0; slot < t->ledger->count; slot++) {
 		if (t->ledger->entries[slot].need != NEED_ACTIVE)
 			continue;

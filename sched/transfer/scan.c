@@ -70,6 +70,7 @@ static bool visit_next(struct transfer *t)
 		if (t->scan.waiting)
 			return false;
 	}
+	t->ledger->next_unstored_count += references.is_unstored;
 	buffer_clear(&t->scan.cursor);
 	buffer_must_append(&t->scan.cursor, key);
 	return true;

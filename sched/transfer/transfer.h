@@ -87,9 +87,9 @@ bool transfer_may_hold_pinned_files(const struct transfer *t);
 bool transfer_is_unavailable(const struct transfer *t, const struct blob_id *id);
 
 struct file_tolerance {
-	uint32_t
-		failures; /* of schedulers, without the loss of a pinned file; UINT32_MAX for any */
-	uint32_t single_count; /* the files that survive none, as far as they are known */
+	uint32_t failures; /* of machines, without the loss of a pinned file; UINT32_MAX for any */
+	uint32_t single_count;   /* the files that only one scheduler is known to have */
+	uint32_t unstored_count; /* those that only a worker has */
 };
 struct file_tolerance transfer_file_tolerance(const struct transfer *t);
 /* For the director. */
