@@ -104,21 +104,27 @@ static int rename_durably(const char *from, const char *to)
 	return rename(from, to) == 0 && fsync(dir_fd) == 0 ? EXIT_OK : fail_write(to);
 }
 
-/* The earlier backup may have the last copy of a file that this one lacks, so it is not replaced. */
+/* Any earlier backup may have the last copy of a file that this one lacks, so none is replaced. */
 static int keep_incomplete_backup(const struct download *d, const char *temp)
 {
-	char path[PATH_MAX];
+	char path[PATH_MAX + sizeof(".incomplete.4294967295")];
+	struct stat st;
 
 	snprintf(path, sizeof(path), "%s.incomplete", d->path);
+	for (uint32_t number = 2; lstat(path, &st) == 0; number++)
+		snprintf(path, sizeof(path), "%s.incomplete.%" PRIu32, d->path, number);
 	const int code = rename_durably(temp, path);
 
 	if (code != EXIT_OK)
 		return code;
-	return fail(EXIT_ERROR,
-		    "no running scheduler has intact files for %s; %s was not written, but %s has "
-		    "everything else. Start any scheduler that is down; otherwise cancel those "
-		    "jobs, and put those services and calendar entries again",
-		    holder_list_text(&d->left_out.lost).s, d->path, path);
+	return fail(
+		EXIT_ERROR,
+		"no running scheduler has intact files for %s; %s was not written, but %s has "
+		"everything else. Start any node that is down, or keep an earlier backup that has "
+		"the files. To give them up, cancel or archive those jobs, run `witan job "
+		"delete-results` for those results, and put those services and calendar entries "
+		"again",
+		holder_list_text(&d->left_out.lost).s, d->path, path);
 }
 
 static int keep_backup(const struct download *d, const char *temp)

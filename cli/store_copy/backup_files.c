@@ -11,9 +11,13 @@
 #include "cli/base/fail.h"
 #include "cli/base/retry.h"
 #include "cli/client/arguments.h"
+#include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "core/os/fd.h"
 #include "sched/api/backup_appender.h"
+#include "sched/job/records/codec.h"
+#include "sched/job/records/result_copy.h"
+#include "sched/job/records/result_sources.h"
 
 #define DAMAGED_TRIES_MAX 3u
 /* A scheduler deletes such a file when it starts. */
@@ -44,7 +48,7 @@ static int write_records(struct file_download *d)
 	return is_written ? EXIT_OK : fail_write(d);
 }
 
-/* Leaves `out` empty if no running scheduler has the blob. */
+/* Leaves `out` empty if no running scheduler has the blob, or it is a spare copy that cannot be read. */
 static int read_chunk(const struct file_download *d, struct bytes *out)
 {
 	struct blob_request request = d->appender->request;
@@ -63,11 +67,14 @@ static int read_chunk(const struct file_download *d, struct bytes *out)
 			return fail(EXIT_INTERRUPTED, "interrupted; %s was not written", d->path);
 		if (code == EXIT_OK)
 			return out->len > 0 ? EXIT_OK : fail_bad_response();
-		if (is_second_try && code == blob_state_error(BLOB_MISSING).code) {
+		const bool has_failed = may_pass ? retry_is_over(&retry) : is_second_try;
+		const bool is_missing = code == blob_state_error(BLOB_MISSING).code;
+
+		if (has_failed && (is_missing || d->appender->line.place == BACKUP_SPARE)) {
 			*out = (struct bytes){0};
 			return EXIT_OK;
 		}
-		if (may_pass ? retry_is_over(&retry) : is_second_try)
+		if (has_failed)
 			return fail(code,
 				    "cannot back up a file that is needed for %.*s: %s; %s was not "
 				    "written",
@@ -137,6 +144,8 @@ static int add_all_blobs(struct file_download *d, struct left_out_files *left_ou
 			holder_list_add(line->place == BACKUP_PINNED ? &left_out->lost
 								     : &left_out->unstored,
 					line->needed_by);
+			break;
+		case APPEND_AGAIN:
 			break;
 		case APPEND_DONE:
 			backup_appender_finish(d->appender, &d->records);
@@ -290,12 +299,65 @@ static bool is_included(const struct backup_files *files, const struct blob_id *
 	return true;
 }
 
+/* Only a running cluster can tell whether their term has ended. */
+static bool has_unfetched_results(const struct kv *map, const struct job *job)
+{
+	const struct job_results *results = &job->results;
+	struct job array;
+
+	if (!job_state_is_ended(job->state) || job_is_array(job) || results->was_read ||
+	    results->confirmed_us > 0 || results->deleted_us > 0)
+		return false;
+	if (results->bytes == 0 && !result_sources_have_stand_in(job))
+		return false;
+	if (!job_is_element(job) || !job_record_read(map, job->array_id, &array))
+		return true;
+	return job->ended_us > max_u64(array.results.confirmed_us, array.results.deleted_us);
+}
+
+static bool includes_results(const struct backup_files *files, const struct kv *map,
+			     const struct job *job)
+{
+	struct result_source sources[STEPS_MAX];
+	struct result_copy copy;
+
+	for (uint32_t i = result_sources_list(job, sources); i-- > 0;)
+		if (!result_copy_find(map, sources[i].attempt, &copy) ||
+		    !is_included(files, &copy.blob))
+			return false;
+	return true;
+}
+
+static void print_unstored(const struct backup_files *files, const struct kv *map)
+{
+	struct bytes key = state_key_prefix(STATE_JOB), record, name;
+	struct holder_list results = {0}, checkpoints = {0};
+	struct job job;
+
+	while (kv_next(map, key, &key, &record) == OK && state_key_kind(key, &name) == STATE_JOB) {
+		if (job_decode(record, &job) != OK)
+			continue;
+		if (has_unfetched_results(map, &job) && !includes_results(files, map, &job))
+			holder_list_add(&results, bytes_str(references_holder_text(key).s));
+		if (id_is_none(checkpoint_holder(&job)))
+			continue;
+		if (!checkpoint_is_relayed(&job.checkpoint) ||
+		    !is_included(files, &job.checkpoint.blob))
+			holder_list_add(&checkpoints, bytes_str(references_holder_text(key).s));
+	}
+	if (results.count > 0)
+		printf("it leaves out the unfetched results of %s\n", holder_list_text(&results).s);
+	if (checkpoints.count > 0)
+		printf("it leaves out the latest checkpoint of %s\n",
+		       holder_list_text(&checkpoints).s);
+}
+
 void backup_files_print_missing(const struct backup_files *files, const struct kv *map)
 {
 	struct bytes key = {0}, record;
 
 	while (kv_next(map, key, &key, &record) == OK) {
-		const struct record_references references = references_to_restore(key, record);
+		const struct record_references references = references_in_record(key, record);
 		bool is_complete = true;
 
 		for (uint32_t i = 0; i < REFERENCE_COUNT; i++)
@@ -306,6 +368,7 @@ void backup_files_print_missing(const struct backup_files *files, const struct k
 			printf("it lacks files that are needed for %s\n",
 			       references_holder_text(key).s);
 	}
+	print_unstored(files, map);
 }
 
 int backup_files_finish(struct backup_files *files)

@@ -10,6 +10,7 @@
 
 #define PATIENCE_MS           30000u
 #define PATIENCE_BYTES_PER_MS 5000u
+#define STEPS_PER_TURN        2000u
 
 /* A root is included only with all its parts. */
 enum blob_outcome { OUTCOME_UNKNOWN, OUTCOME_INCLUDED, OUTCOME_LEFT_OUT };
@@ -97,6 +98,10 @@ static enum err begin_line(struct backup_appender *a)
 enum append_step backup_appender_next(struct backup_appender *a)
 {
 	while (!a->is_reading) {
+		if (a->step_count++ == STEPS_PER_TURN) {
+			a->step_count = 0;
+			return APPEND_AGAIN;
+		}
 		if (a->next_part < a->parts.count) {
 			visit_next_part(a);
 		} else if (a->has_line) {
@@ -110,6 +115,7 @@ enum append_step backup_appender_next(struct backup_appender *a)
 			return APPEND_MALFORMED;
 		}
 	}
+	a->step_count = 0;
 	return APPEND_READ;
 }
 

@@ -24,6 +24,7 @@ struct backup_appender {
 	struct buffer root;
 	struct blob_parts parts; /* borrows from `root` */
 	uint32_t next_part;
+	uint32_t step_count; /* since the last APPEND_READ or APPEND_AGAIN */
 };
 
 /* Borrows `list`, which is that of backup_response. */
@@ -33,6 +34,7 @@ void backup_appender_close(struct backup_appender *a); /* accepts NULL */
 enum append_step {
 	APPEND_READ,      /* send `request` */
 	APPEND_LEFT_OUT,  /* the backup lacks the file of `line` */
+	APPEND_AGAIN,     /* it has done a turn's share of work */
 	APPEND_DONE,      /* call backup_appender_finish() */
 	APPEND_MALFORMED, /* the list is */
 };

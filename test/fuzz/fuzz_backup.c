@@ -40,7 +40,7 @@ static void append_files(struct bytes input)
 	AUTO_BUFFER records = BUFFER_INIT(FRAME_MAX);
 	enum append_step step = APPEND_LEFT_OUT;
 
-	while (step == APPEND_READ || step == APPEND_LEFT_OUT) {
+	while (step != APPEND_DONE && step != APPEND_MALFORMED) {
 		step = backup_appender_next(appender);
 		buffer_clear(&records);
 		if (step == APPEND_READ && backup_appender_take(appender, input, &records) != OK)

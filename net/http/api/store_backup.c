@@ -79,10 +79,10 @@ static bool on_file_failure(struct api_call *call, const struct rpc_response *re
 	struct backup_download *download = call->state;
 	struct backup_appender *appender = download->appender;
 
-	if (response->code != blob_state_error(BLOB_MISSING).code)
-		return false;
 	if (appender->line.place == BACKUP_SPARE && appender->request.offset == 0) {
 		backup_appender_skip_blob(appender);
+	} else if (response->code != blob_state_error(BLOB_MISSING).code) {
+		return false;
 	} else if (download->was_missing) {
 		fail_for_file(call);
 		return true;
@@ -120,6 +120,9 @@ static void continue_files(struct exchange *x)
 		break;
 	case APPEND_LEFT_OUT:
 		fail_for_file(call);
+		break;
+	case APPEND_AGAIN:
+		exchange_after(x, 0, continue_files);
 		break;
 	case APPEND_DONE:
 		finish_files(call);

@@ -21,6 +21,22 @@ static void add_line(struct buffer *list, enum backup_place place, const struct 
 		backup_line_append(&line, list);
 }
 
+/* Whether an earlier backup may have the last copy. This one then has to find it, or fail. */
+static bool may_be_lost(const struct result_copy *copy)
+{
+	if (copy->state == COPY_UNREACHABLE)
+		return result_copy_is_pinned(copy);
+	return copy->state >= COPY_LOST && copy->blob.size > 0;
+}
+
+/* Otherwise the original is on its worker, and the director may have no room to fetch the copy. */
+static enum backup_place place_of_spare(const struct director *d, const struct blob_id *id)
+{
+	const bool is_here = !d->config.has_blob || d->config.has_blob(d->config.context, id);
+
+	return is_here ? BACKUP_SPARE : BACKUP_ON_WORKER;
+}
+
 /* Pinned copies have rows of their own. */
 static void add_unpinned_results(const struct director *d, const struct job *job,
 				 struct buffer *list)
@@ -33,16 +49,18 @@ static void add_unpinned_results(const struct director *d, const struct job *job
 	for (uint32_t i = 0; i < count; i++) {
 		struct result_copy copy = {0};
 
-		if (!result_copy_find(d->map, sources[i].attempt, &copy) ||
-		    !copy_state_is_stored(copy.state))
+		(void)result_copy_find(d->map, sources[i].attempt, &copy);
+		if (may_be_lost(&copy))
+			add_line(list, BACKUP_PINNED, &copy.blob, needed_by);
+		else if (!copy_state_is_stored(copy.state))
 			add_line(list, BACKUP_ON_WORKER, &copy.blob, needed_by);
 		else if (!result_copy_is_pinned(&copy))
-			add_line(list, BACKUP_SPARE, &copy.blob, needed_by);
+			add_line(list, place_of_spare(d, &copy.blob), &copy.blob, needed_by);
 	}
 }
 
 /* A retry continues from the checkpoint, and needs the job's upload for that. */
-static void add_unpinned_checkpoint(const struct job *job,
+static void add_unpinned_checkpoint(const struct director *d, const struct job *job,
 				    const struct record_references *references, struct buffer *list)
 {
 	const bool is_on_worker = job->checkpoint.copy != CHECKPOINT_COPY_SPARE &&
@@ -57,7 +75,10 @@ static void add_unpinned_checkpoint(const struct job *job,
 			continue;
 		snprintf(needed_by, sizeof(needed_by), "the %s of job %.8s",
 			 i < REFERENCE_CHECKPOINT ? "upload" : "checkpoint", id_text(job->id).s);
-		add_line(list, BACKUP_SPARE, &reference->id, needed_by);
+		const bool is_spare = i == REFERENCE_SPARE_CHECKPOINT;
+
+		add_line(list, is_spare ? place_of_spare(d, &reference->id) : BACKUP_SPARE,
+			 &reference->id, needed_by);
 	}
 	snprintf(needed_by, sizeof(needed_by), "the checkpoint of job %.8s", id_text(job->id).s);
 	if (is_on_worker)
@@ -84,5 +105,5 @@ void backup_list_add_row(const struct director *d, struct bytes key, struct byte
 	if (job.spec.exec_options.files.download.len > 0 && file_is_needed(d, entry, FILE_RESULTS))
 		add_unpinned_results(d, &job, list);
 	if (job.checkpoint.checked_attempt > 0 && file_is_needed(d, entry, FILE_CHECKPOINT))
-		add_unpinned_checkpoint(&job, &references, list);
+		add_unpinned_checkpoint(d, &job, &references, list);
 }
