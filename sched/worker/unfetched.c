@@ -111,15 +111,11 @@ static bool supersedes(const struct spool_entry *entry, struct attempt other,
 	return results.shared && entry->results.shared && ended_wall_us <= entry->ended_wall_us;
 }
 
-/* Then the next attempt needs that of an earlier one, which may be only here. */
-static bool has_failed_without_checkpoint(const struct spool_entry *entry)
+/* That checkpoint may be only here, and only the director knows when the job can do without it. */
+static bool began_from_checkpoint(const struct spool_entry *entry)
 {
-	const bool has_succeeded =
-		entry->code == 0 && entry->signal == 0 && entry->end_reason == END_REASON_NONE;
 	struct assignment assignment;
 
-	if (has_succeeded || entry->checkpoint_bytes > 0)
-		return false;
 	return assignment_decode(buffer_bytes(&entry->assignment), &assignment) != OK ||
 	       assignment.options.files.checkpoint.blob.size > 0;
 }
@@ -129,7 +125,7 @@ static void release_superseded(struct spool *s, const struct spool_entry *entry,
 {
 	if (entry->attempt.number == 1 && !entry->results.shared)
 		return;
-	if (!entry->results.shared && has_failed_without_checkpoint(entry))
+	if (!entry->results.shared && began_from_checkpoint(entry))
 		return;
 	for (struct promised_cursor held = {0}; promised_next(s, &held);) {
 		if (!supersedes(entry, held.attempt, *held.results, held.ended_wall_us))
