@@ -54,7 +54,8 @@ static bool hides(const struct problem *listed, const struct problem *absent)
 	if (has_subject(listed, "unreachable nodes"))
 		return is_own;
 	if (has_subject(listed, "queue"))
-		return absent->kind == PROBLEM_NO_WORKER || absent->kind == PROBLEM_RESULTS_FULL;
+		return absent->kind == PROBLEM_NO_WORKER || absent->kind == PROBLEM_RESULTS_FULL ||
+		       absent->kind == PROBLEM_CHECKPOINT_UNSTORED;
 	return has_subject(listed, PROBLEM_SUBJECT_CLUSTER);
 }
 

@@ -187,14 +187,19 @@
 	  "see the log of the node that it waits for, and run `witan doctor` there", .after_s = 45) \
 	X(PROBLEM_RESULTS_FULL, "results-full", DIRECTOR, WARNING, \
 	  "jobs that save results wait for room", \
-	  "fetch or delete results: see `witan node results NODE`") \
+	  "fetch or delete results, or archive failed jobs with checkpoints: see `witan node " \
+	  "results NODE`") \
+	X(PROBLEM_CHECKPOINT_UNSTORED, "checkpoint-unstored", DIRECTOR, WARNING, \
+	  "jobs wait for their owner, because their only checkpoint cannot be used", \
+	  "fix the cause, then resume or retry them") \
 	X(PROBLEM_FILES_SINGLE, "files-single", DIRECTOR, WARNING, \
 	  "needed files are on only one scheduler", \
 	  "wait for the copies, or make room on the other schedulers: see files_max", \
 	  .after_s = 30) \
 	X(PROBLEM_FILES_UNAVAILABLE, "files-unavailable", DIRECTOR, ERROR, \
 	  "needed files are on no running scheduler", \
-	  "start the schedulers that are down; if they are gone, submit or put the work again", \
+	  "start the schedulers that are down; if they are gone, remove them with --force, and " \
+	  "submit or put the work again", \
 	  .after_s = 10) \
 	X(PROBLEM_RESULTS_SINGLE, "results-single", DIRECTOR, WARNING, \
 	  "unfetched results are only on their workers", \

@@ -67,9 +67,12 @@ static void update_queued_count(struct job_index *index, const struct job_entry 
 	index->queued_count -= entry->state == JOB_QUEUED;
 }
 
-static void update_checkpoint(struct job_entry *entry, const struct job *job)
+static void update_checkpoint(struct job_index *index, struct job_entry *entry,
+			      const struct job *job)
 {
+	index->lacks_checkpoint_count -= entry->lacks_checkpoint;
 	entry->lacks_checkpoint = checkpoint_needs_consent(job);
+	index->lacks_checkpoint_count += entry->lacks_checkpoint;
 	entry->has_checkpoint_holder = !id_is_none(checkpoint_holder(job));
 	entry->has_spare_checkpoint = job->checkpoint.copy == CHECKPOINT_COPY_SPARE;
 	if (entry->has_checkpoint_holder) {
@@ -279,7 +282,7 @@ static void copy_from_record(struct job_index *index, struct job_entry *entry,
 
 	entry->resolves_image = job_attempt(job).step & ATTEMPT_RESOLVES_IMAGE;
 	update_queued_count(index, entry, job->state);
-	update_checkpoint(entry, job);
+	update_checkpoint(index, entry, job);
 	entry->state = job->state;
 	entry->ended = job_state_is_ended(job->state);
 	entry->element_wait = element_wait_of(job);
@@ -321,6 +324,7 @@ static void copy_from_record(struct job_index *index, struct job_entry *entry,
 
 static void free_entry(struct job_index *index, struct job_entry *entry)
 {
+	index->lacks_checkpoint_count -= entry->lacks_checkpoint;
 	job_slots_release(index, entry);
 	job_links_leave_flow(index, entry);
 	update_queued_count(index, entry, JOB_NONE);

@@ -140,6 +140,7 @@ struct job_index {
 	size_t count;
 	struct fair_queue fair_queue;
 	uint32_t queued_count; /* jobs in JOB_QUEUED */
+	uint32_t lacks_checkpoint_count;
 	uint64_t last_term_us; /* no term of results ends later, in running time */
 	struct timer_heap timers;
 	struct timer_heap retry_timers; /* on the monotonic clock */

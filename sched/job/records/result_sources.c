@@ -156,12 +156,21 @@ static bool has_run(const struct past_attempt *past)
 	return past->ended_us > past->started_us;
 }
 
+/* Giving up a checkpoint clears its attempt, but not `copy`. The results outlive it. */
+static bool has_had_checkpoint(const struct job *job)
+{
+	const struct job_checkpoint *checkpoint = &job->checkpoint;
+
+	return checkpoint->attempt > 0 ||
+	       (checkpoint->copy != CHECKPOINT_COPY_OLD && checkpoint->results_attempt > 0);
+}
+
 bool result_sources_omit_lost_attempt(const struct job *job)
 {
 	const struct job_checkpoint *checkpoint = &job->checkpoint;
 	struct past_attempt last;
 
-	if (checkpoint->attempt == 0 || checkpoint->has_no_results)
+	if (!has_had_checkpoint(job) || checkpoint->has_no_results)
 		return false;
 	return checkpoint->results_attempt > 0 && checkpoint->results_attempt < job->attempt &&
 	       attempt_history_find(job->history, job->attempt, &last) &&
@@ -190,7 +199,7 @@ static uint32_t last_saving_attempt(const struct job *job)
 /* An earlier attempt whose results stand in for the last one's. */
 static bool find_stand_in(const struct job *job, struct past_attempt *out)
 {
-	if (job->checkpoint.attempt == 0 || last_saving_attempt(job) == job->attempt)
+	if (!has_had_checkpoint(job) || last_saving_attempt(job) == job->attempt)
 		return false;
 	if (!job_state_is_ended(job->state) || job_succeeded(job) ||
 	    last_attempt_may_have_saved(job))
@@ -224,7 +233,7 @@ bool result_sources_find_unsaved(const struct job *job, struct result_source *ou
 
 bool result_sources_are_interim(const struct job *job)
 {
-	return !job_state_is_ended(job->state) && job->checkpoint.attempt > 0 &&
+	return !job_state_is_ended(job->state) && has_had_checkpoint(job) &&
 	       job->spec.exec_options.files.download.len > 0 && !job->checkpoint.has_no_results;
 }
 
@@ -287,7 +296,7 @@ bool result_sources_may_include(const struct job *job, struct attempt attempt)
 {
 	if (job_state_is_ended(job->state))
 		return !id_is_none(find_worker(job, attempt));
-	if (job->checkpoint.attempt > 0)
+	if (has_had_checkpoint(job))
 		return result_sources_are_interim(job) &&
 		       attempt.number == last_saving_attempt(job);
 	/* A retry does not repeat the steps that have succeeded. */
