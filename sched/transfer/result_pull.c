@@ -233,7 +233,7 @@ static void begin_reading(struct transfer *t, struct result_pull *pull)
 		return;
 	pull->phase = PULL_READING;
 	pull->outcome.reads_worker = true;
-	pull->is_probe = known_size > 0 && pull->unstored != COPY_PENDING;
+	pull->is_probe = known_size > 0 && pull->unstored != COPY_PENDING && !pull->task.is_suspect;
 	pull->file_size = pull->size = pull->is_probe ? known_size : 0;
 	pull->received = pull->requested = pull->is_probe ? known_size - 1 : 0;
 	pull->in_flight = 0;

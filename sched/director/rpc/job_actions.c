@@ -18,8 +18,7 @@
 #include "sched/director/control/queue/wait_reason.h"
 #include "sched/director/control/reply.h"
 #include "sched/director/control/results/checkpoint_loss.h"
-#include "sched/director/control/results/checkpoints.h"
-#include "sched/director/control/results/result_copies.h"
+#include "sched/director/control/results/checkpoint_resume.h"
 #include "sched/director/control/workers/announce.h"
 #include "sched/director/control/workers/leases.h"
 #include "sched/director/control/workers/worker_command.h"
@@ -399,6 +398,10 @@ static const char *action_warning(const struct director *d, const struct job_vie
 	"without it, add --discard-checkpoint to `witan job resume`, `retry` or `rerun`, or "      \
 	"discard_checkpoint=true in the API"
 
+#define UNSTORED_REFUSAL                                                                           \
+	"the schedulers cannot store its latest checkpoint; `witan job show` has the reason. "     \
+	"Make room, and try again. Only to give up that work, add --discard-checkpoint"
+
 static bool continues_from_checkpoint(const struct job_view *view, enum job_action action)
 {
 	if (action == JOB_ACTION_RESUME)
@@ -415,13 +418,25 @@ static bool refuse_for_checkpoint(struct director *d, struct job_view *view,
 		return false;
 	if (args->discards_checkpoint) {
 		checkpoint_loss_discard_unreadable(d, &view->job);
-		return false;
+		if (!job_is_array(&view->job) ||
+		    checkpoint_resume_discard_of_elements(d, view->entry))
+			return false;
+		reply_refuse(d, reply, EXIT_NO_DIRECTOR,
+			     "checkpoints are being discarded; try again");
+		return true;
 	}
-	if (!checkpoint_loss_needs_consent(d, view->entry, &view->job))
+	const enum checkpoint_check check =
+		checkpoint_resume_check(d, job_index_find(&d->jobs, view->entry->id));
+
+	if (check == CHECKPOINT_IS_USABLE)
 		return false;
-	/* One without a hash may be usable when the request is repeated. */
-	result_copies_queue_checkpoint(d, view->entry, CHECKPOINT_LATER_TRY);
-	reply_refuse_as(d, reply, EXIT_ERROR, RPC_ERROR_LOSES_CHECKPOINT, CHECKPOINT_REFUSAL);
+	if (check == CHECKPOINT_IS_COPYING)
+		reply_refuse(d, reply, EXIT_NO_DIRECTOR,
+			     "its checkpoint is being stored; try again");
+	else
+		reply_refuse_as(d, reply, EXIT_ERROR, RPC_ERROR_LOSES_CHECKPOINT,
+				check == CHECKPOINT_IS_LOST ? CHECKPOINT_REFUSAL
+							    : UNSTORED_REFUSAL);
 	return true;
 }
 

@@ -65,6 +65,7 @@ struct copy_task {
 	bool is_scheduler_down;  /* one that may return with the copy */
 	bool waits_for_room;     /* the first try for a checkpoint, or for interim results */
 	bool was_admitted;       /* no limit refuses it: it was released only while its job ran */
+	bool is_suspect;         /* hash the original again, even if there is no room for it */
 	/* UPGRADE_FROM(0.6.0): delete this; it is true only below SCHEMA_HELD_CHECKPOINTS. */
 	bool skips_hash;         /* of a checkpoint that does not fit */
 	struct blob_id replaced; /* the previous checkpoint, if this is one */

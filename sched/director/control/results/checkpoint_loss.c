@@ -77,25 +77,14 @@ bool checkpoint_loss_handle_refusal(const struct director *d, const struct job_e
 	return true;
 }
 
-bool checkpoint_loss_needs_consent(const struct director *d, const struct job_entry *entry,
-				   const struct job *job)
+bool checkpoint_loss_is_unreadable(const struct director *d, const struct job *job)
 {
-	const struct array_state *array = job_index_as_array(&d->jobs, entry);
-
-	if (!array)
-		return checkpoint_needs_consent(job);
-	if (!entry->has_checkpoint)
-		return false;
-	for (const struct job_entry *element = job_list_first(&array->ended[ELEMENT_FAILED]);
-	     element; element = job_list_next(element))
-		if (element->lacks_checkpoint)
-			return true;
-	return false;
+	return job->checkpoint.copy == CHECKPOINT_COPY_NONE &&
+	       (job->rejections >= JOB_REFUSALS_MAX || checkpoint_holder_is_away(d, job));
 }
 
 void checkpoint_loss_discard_unreadable(const struct director *d, struct job *job)
 {
-	if (job->checkpoint.copy == CHECKPOINT_COPY_NONE &&
-	    (job->rejections >= JOB_REFUSALS_MAX || checkpoint_holder_is_away(d, job)))
+	if (checkpoint_loss_is_unreadable(d, job))
 		give_up(d, job);
 }

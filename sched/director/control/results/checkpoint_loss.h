@@ -18,8 +18,7 @@ void checkpoint_loss_record(struct director *d, struct job_entry *entry, struct 
  * checkpoint is the cause, and this has put the job back. The caller stages it. */
 bool checkpoint_loss_handle_refusal(const struct director *d, const struct job_entry *entry,
 				    struct job *job);
-/* Whether running the job, or the array's failed elements, again would give up a checkpoint. */
-bool checkpoint_loss_needs_consent(const struct director *d, const struct job_entry *entry,
-				   const struct job *job);
-/* For --discard-checkpoint: give up a held checkpoint that attempts have not got, or cannot get now. */
+/* Whether the job has a held checkpoint that attempts have not got, or cannot get now. */
+bool checkpoint_loss_is_unreadable(const struct director *d, const struct job *job);
+/* For --discard-checkpoint: give that up. */
 void checkpoint_loss_discard_unreadable(const struct director *d, struct job *job);

@@ -5,6 +5,7 @@
 #include "sched/director/control/context.h"
 #include "sched/director/control/results/checkpoint_loss.h"
 #include "sched/director/control/results/file_need.h"
+#include "sched/director/control/results/result_terms.h"
 #include "sched/director/control/role/schema_upgrade.h"
 #include "sched/director/control/txn.h"
 
@@ -61,7 +62,8 @@ bool checkpoints_lacks_copy(const struct director *d, const struct job *job)
 
 static bool is_held_without_copy(const struct director *d, const struct job_entry *entry)
 {
-	return checkpoints_is_held(d, entry) && !entry->has_spare_checkpoint;
+	return checkpoints_is_held(d, entry) && !entry->has_spare_checkpoint &&
+	       !result_terms_have_expired(d, entry);
 }
 
 bool checkpoints_retain_job(const struct director *d, const struct job_entry *job)
@@ -75,6 +77,25 @@ bool checkpoints_retain_job(const struct director *d, const struct job_entry *jo
 		if (is_held_without_copy(d, element))
 			return true;
 	return false;
+}
+
+/* The schedulers judge by the element's record alone (sched/api/file_references.h). */
+bool checkpoints_release_unneeded(struct director *d, const struct job_entry *entry)
+{
+	const bool has_failed = entry->state == JOB_FAILED || entry->state == JOB_ABORTED;
+	struct job job;
+
+	if (!has_failed || !entry->has_checkpoint || file_is_needed(d, entry, FILE_CHECKPOINT))
+		return true;
+	if (txn_read_job(d, entry, &job) != OK || job.checkpoint.blob.size == 0 ||
+	    job.checkpoint.copy == CHECKPOINT_COPY_OLD)
+		return true;
+	if (!txn_has_capacity(d))
+		return false;
+	checkpoint_replace(&job.checkpoint, &job.checkpoint.blob, job.checkpoint.attempt, id_none,
+			   CHECKPOINT_COPY_OLD);
+	(void)txn_stage_job(d, job_index_find(&d->jobs, entry->id), &job);
+	return true;
 }
 
 bool checkpoints_need_pin(const struct director *d, const struct job_entry *entry)
@@ -137,6 +158,12 @@ static bool needs_pinned_copy(const struct director *d, const struct job_entry *
 	       entry->checkpoint_move == CHECKPOINT_MOVE_QUEUED;
 }
 
+static bool can_restore_spare(const struct director *d, const struct job *job)
+{
+	return checkpoints_lacks_copy(d, job) && d->config.spare_room &&
+	       job->checkpoint.blob.size < d->config.spare_room(d->config.context);
+}
+
 /* No limit refuses the spare copy of a worker that is away, because it may be the last. */
 static void describe_known_copy(const struct director *d, const struct job *job,
 				struct copy_task *task)
@@ -164,11 +191,13 @@ bool checkpoints_prepare_task(const struct director *d, const struct job_entry *
 	}
 	if (!read_held(d, entry, &job))
 		return false;
-	if (job.checkpoint.copy == CHECKPOINT_COPY_SPARE && !needs_pinned_copy(d, entry, &job))
+	if (job.checkpoint.copy == CHECKPOINT_COPY_SPARE && !needs_pinned_copy(d, entry, &job) &&
+	    !can_restore_spare(d, &job))
 		return false;
 	*out = task_for(d, &job, checkpoint_holder(&job), checkpoint_held_attempt(&job));
 	if (checkpoint_is_relayed(&job.checkpoint))
 		describe_known_copy(d, &job, out);
+	out->is_suspect = job.rejections > 0 && !entry->ended;
 	return true;
 }
 

@@ -38,5 +38,9 @@ bool checkpoints_is_to_keep(const struct director *d, struct attempt attempt);
 bool checkpoints_may_be_evicted(const struct director *d, struct attempt attempt);
 /* Whether a held checkpoint was never stored, or is gone from the director. */
 bool checkpoints_lacks_copy(const struct director *d, const struct job *job);
-/* Whether the history has to keep the job or array for a checkpoint that the schedulers never had. */
+/* Unpin the checkpoint and the upload of a failed element, once its array cannot be retried. Returns
+ * false if that has to be repeated. */
+bool checkpoints_release_unneeded(struct director *d, const struct job_entry *entry);
+/* Whether the history has to keep the job or array for a checkpoint that the schedulers never had. That
+ * ends with the job's term. */
 bool checkpoints_retain_job(const struct director *d, const struct job_entry *job);

@@ -76,7 +76,7 @@ static struct file_need need_of_checkpoint(const struct director *d, const struc
 	/* An end that is not committed may be undone. */
 	if (!job_entry_is_committed(entry))
 		return (struct file_need){.verdict = FILE_NEEDED};
-	if (!may_be_retried(d, entry) || result_terms_have_expired(d, entry))
+	if (!may_be_retried(d, entry))
 		return (struct file_need){.verdict = FILE_CACHE};
 	return (struct file_need){.verdict = FILE_NEEDED};
 }

@@ -226,7 +226,7 @@ void result_copies_job_committed(struct director *d, struct job_entry *entry)
 	queue_if_needed(d, entry);
 	if (checkpoints_need_pin(d, entry))
 		result_copies_queue_checkpoint(d, entry, CHECKPOINT_LATER_TRY);
-	if (entry->has_checkpoint_holder)
+	if (entry->has_checkpoint_holder || (entry->has_checkpoint && entry->ended))
 		schedule_audit(d);
 	if (!entry->has_inputs || job_index_parent_array(&d->jobs, entry))
 		return;
@@ -420,6 +420,7 @@ static void begin_audit(struct director *d)
 	struct result_copies_state *state = d->result_copies;
 	const struct job_order *order = &d->jobs.order;
 	const uint32_t record_count = sweep_records(d);
+	uint32_t unreleased_count = 0;
 
 	state->is_audit_wanted = false;
 	state->audit.count = state->delayed.count = 0;
@@ -431,6 +432,8 @@ static void begin_audit(struct director *d)
 	for (uint32_t i = 0; i < order->count; i++) {
 		const struct job_entry *entry = order->slots[i].entry;
 
+		if (entry && !checkpoints_release_unneeded(d, entry))
+			unreleased_count++;
 		if (entry && file_need(d, entry, FILE_RESULTS).is_pinned)
 			push_job(&state->audit, entry->id, COPY_ORIGIN_AUDIT);
 		if (entry && checkpoints_is_held(d, entry))
@@ -438,7 +441,7 @@ static void begin_audit(struct director *d)
 					COPY_ORIGIN_AUDIT);
 	}
 	state->audit_us =
-		record_count + state->audit.count == 0
+		record_count + unreleased_count + state->audit.count == 0
 			? UINT64_MAX
 			: d->now_us + AUDIT_PAUSE_US + state->audit.count * AUDIT_PAUSE_PER_COPY_US;
 }
