@@ -12,6 +12,7 @@
 #include "cli/cmd/job_session.h"
 #include "cli/cmd/job_show.h"
 #include "cli/job/bulk_action.h"
+#include "cli/job/files/directory_fetch.h"
 #include "cli/job/files/download.h"
 #include "cli/job/files/upload.h"
 #include "cli/job/follow/wait.h"
@@ -74,6 +75,8 @@ static int run_upload(struct command_context *ctx)
 	return code;
 }
 
+#define FETCHED_PATHS_MAX 1024u
+
 static int run_fetch(struct command_context *ctx)
 {
 	const char *directory = option_value(ctx->line, "--to");
@@ -83,14 +86,28 @@ static int run_fetch(struct command_context *ctx)
 	if (directory && gathers)
 		return fail(EXIT_USAGE, "--to merges the elements' files and --results keeps them "
 					"apart; choose one");
+	if (gathers && ctx->line->argument_count > 1)
+		return fail(EXIT_USAGE,
+			    "a PATH is fetched from one job or element; leave out --results");
+	AUTO_BUFFER patterns = BUFFER_INIT(DOWNLOAD_TEXT_MAX);
+
+	for (uint32_t i = 1; i < ctx->line->argument_count; i++) {
+		const char *problem = job_files_add_download(&patterns, ctx->line->arguments[i]);
+
+		if (problem)
+			return fail(EXIT_USAGE, "cannot fetch %s: %s", ctx->line->arguments[i],
+				    problem);
+	}
 	int code = gather_check_options(ctx->line);
 
 	if (code == EXIT_OK)
 		code = command_connect(ctx);
 	if (code != EXIT_OK)
 		return code;
-	return gathers ? gather_results(ctx->line, ctx->client, job, (struct gather_options){0})
-		       : download_results(ctx->client, job, directory ? directory : ".");
+	if (gathers)
+		return gather_results(ctx->line, ctx->client, job, (struct gather_options){0});
+	return fetch_job_files(ctx->client, job, buffer_bytes(&patterns),
+			       directory ? directory : ".");
 }
 
 /* Continues after a failure, and returns the exit code of the first. */
@@ -431,10 +448,17 @@ static const struct command subcommands[] = {
 			"all elements are merged, unless you use --results, which "
 			"also waits for the job, and stores each element when it ends. After a "
 			"complete download by the job's owner, the cluster need not keep "
-			"them.",
-		.arguments = {JOB_ARGUMENT(VALUE_JOB)},
+			"them. If the job's files could not be "
+			"packed, its owner can fetch any PATH from its directory.",
+		.arguments =
+			{JOB_ARGUMENT(VALUE_JOB),
+			 {.name = "PATH",
+			  .help = "A file, directory or quoted wildcard in the job's directory",
+			  .optional = true,
+			  .max_count = FETCHED_PATHS_MAX}},
 		.options = {fetch_options},
 		.examples = {"witan job fetch 3ce67dc0 --to results",
+			     "witan job fetch 3ce67dc0 model.pt 'logs/*.txt'",
 			     "witan job fetch 3ce67dc0 --results out --results-by sample"},
 		.run = run_fetch,
 	},

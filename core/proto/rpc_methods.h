@@ -269,6 +269,8 @@ struct rpc_method_info {
 	X(RPC_RESULTS_DELETE, 241, ROUTE_DIRECTOR, ACCESS_OPERATOR, .repeatable = true)                   \
 	/* array_reader_request -> nothing */                                                             \
 	X(RPC_ARRAY_READER, 242, ROUTE_DIRECTOR, ACCESS_OPERATOR, .repeatable = true)                     \
+	/* job_pack_request -> submit_response */                                                         \
+	X(RPC_JOB_PACK, 247, ROUTE_DIRECTOR, ACCESS_OPERATOR, .cost = COST_SMALL, .repeatable = true)     \
 	/* -> held_results (sched/proto/results/held_results.h): those that the node knows as promised */ \
 	X(RPC_NODE_RESULTS, 146, ROUTE_NODE, ACCESS_ADMIN)                                                \
 	/* worker_admin_request -> held_results, from the records; an operator gets its own */            \

@@ -121,7 +121,13 @@ CODEC(results_page,
       FIELDS_IF_SET(FIELD_U64(receipt)),
       FIELDS_IF_SET(FIELD_U32(released)),
       FIELDS_IF_SET(FIELD_U32(optional_count)),
-      FIELDS_IF_SET(FIELD_BOOL(records_reads)));
+      FIELDS_IF_SET(FIELD_BOOL(records_reads)),
+      FIELDS_IF_SET(FIELD_ENUM(directory, DIRECTORY_KIND_COUNT), FIELD_U32(directory_index)));
+
+CODEC(job_pack_request,
+      FIELD_STR(prefix),
+      FIELD_STR(key),
+      FIELD_TEXT(download, DOWNLOAD_TEXT_MAX));
 
 CODEC(array_reader_request,
       FIELD_STR(prefix),

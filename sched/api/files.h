@@ -136,6 +136,14 @@ MUST_USE enum err results_request_decode(struct bytes body, struct results_reque
 /* The steps of one job are never split between pages. */
 #define RESULT_SOURCES_MAX (2u * STEPS_MAX)
 
+/* What RPC_JOB_PACK can get from a job's directory. Wire format. */
+enum job_directory {
+	DIRECTORY_NONE,
+	DIRECTORY_KEPT,     /* the paths that the request names */
+	DIRECTORY_UNPACKED, /* those, or all of the job's results, which have no archive */
+	DIRECTORY_KIND_COUNT,
+};
+
 struct results_page {
 	struct id job;
 	struct bytes download;   /* the job's patterns; empty if it has none */
@@ -147,12 +155,27 @@ struct results_page {
 	uint64_t receipt;        /* for RPC_RESULTS_CONFIRM; 0 if this caller cannot confirm */
 	bool records_reads; /* UPGRADE_FROM(0.6.0): false only at its level; see enum results_read */
 	uint32_t released;  /* elements from this page to the next that the owner has given up */
+	/* Of the job, or of the page's first element that has one. Only for their owner. */
+	enum job_directory directory;
+	uint32_t directory_index;
 	uint32_t count;
 	struct result_source sources[RESULT_SOURCES_MAX]; /* by index, and then by step */
 };
 
 MUST_USE enum err results_page_encode(const struct results_page *page, struct buffer *out);
 MUST_USE enum err results_page_decode(struct bytes body, struct results_page *out);
+
+/* --- RPC_JOB_PACK: job_pack_request -> submit_response --- */
+
+struct job_pack_request {
+	char prefix[JOB_REF_LEN + 1];
+	char key[JOB_KEY_MAX + 1]; /* the idempotency key of the packing job */
+	struct bytes download;     /* as in struct job_files; empty for the job's own patterns */
+};
+
+MUST_USE enum err job_pack_request_encode(const struct job_pack_request *request,
+					  struct buffer *out);
+MUST_USE enum err job_pack_request_decode(struct bytes body, struct job_pack_request *out);
 
 /* --- RPC_ARRAY_READER: array_reader_request -> nothing --- */
 

@@ -158,7 +158,10 @@ bool plan_take_variables(struct files_plan *files)
 				     .skipped_steps = take_variable(SKIPPED_STEPS_VARIABLE),
 				     .rereads = take_variable(REREAD_VARIABLE) != NULL,
 				     .only_packs = for_job == NULL,
-				     .is_private = take_variable(PRIVATE_VARIABLE) != NULL};
+				     .is_private = take_variable(PRIVATE_VARIABLE) != NULL,
+				     .source = take_variable(SOURCE_VARIABLE)};
+	if (files->source) /* it works in another job's directory, where it must delete nothing */
+		files->is_private = false;
 	if (kill_after && !read_number(kill_after, &files->kill_after_ms))
 		return false;
 	if (optional && !read_number(optional, &optional_count))

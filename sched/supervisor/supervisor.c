@@ -14,6 +14,7 @@
 #include "sched/os/supervisor_status.h"
 #include "sched/report/report.h"
 #include "sched/supervisor/descendants.h"
+#include "sched/supervisor/kept_directory.h"
 
 /* For the removal of the container's root, which holds up the job's end and its parallel steps. */
 #define CLEANUP_LIMIT         ((struct timeval){.tv_sec = 2})
@@ -117,6 +118,29 @@ static void await_descendants(const struct job_plan *plan, const struct file_ste
 	_exit(files->resume(plan) && save_results(files, true, false) ? EXIT_OK : EXIT_RUN_FAILED);
 }
 
+/* The whole of a packing job. Its own workdir is empty, so it asks neither for a packer nor that the
+ * workdir stay. The director fails it for any gaps. */
+[[noreturn]] static void pack_kept_directory(const struct job_plan *plan,
+					     const struct file_steps *files)
+{
+	struct output_gaps gaps = {0};
+	struct kept_directory directory;
+
+	prctl(PR_SET_NAME, "witan-job");
+	id_range_enter();
+	if (!kept_directory_enter(plan->files.source, &directory) || !files->resume(plan))
+		_exit(EXIT_ERROR);
+	const enum save_outcome outcome = files->save_results(true, &gaps);
+
+	if (outcome == SAVED_NOTHING || !kept_directory_remains(&directory)) {
+		(void)!ftruncate(FILES_RESULTS_FD, 0);
+		_exit(EXIT_ERROR);
+	}
+	gaps.is_incomplete |= outcome != SAVED_ALL;
+	supervisor_status_set_gaps(gaps);
+	_exit(EXIT_OK);
+}
+
 /* Returns the wait status to end with. */
 static int finish(const struct job_plan *plan, const struct file_steps *files,
 		  struct attempt_image *image, struct command_end end)
@@ -165,6 +189,8 @@ void supervise(const struct job_plan *plan, const struct file_steps *files)
 		files && plan->files.checkpoint && fcntl(FILES_RESTORE_FD, F_GETFD) >= 0;
 
 	supervisor_status_attach();
+	if (files && plan->files.source)
+		pack_kept_directory(plan, files);
 	if (files && plan->files.only_packs)
 		pack_after_kill(plan, files);
 	report_hints_init();

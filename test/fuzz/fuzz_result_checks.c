@@ -10,6 +10,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	struct result_checks checks;
 	struct results_release_request request;
 	struct array_reader_request reader;
+	struct job_pack_request pack;
 	AUTO_BUFFER out = BUFFER_INIT(FRAME_MAX);
 
 	if (result_checks_decode(bytes_of(data, size), &checks) == OK)
@@ -19,5 +20,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		must(results_release_request_encode(&request, &out) == OK);
 	if (array_reader_request_decode(bytes_of(data, size), &reader) == OK)
 		must(array_reader_request_encode(&reader, &out) == OK);
+	if (job_pack_request_decode(bytes_of(data, size), &pack) == OK)
+		must(job_pack_request_encode(&pack, &out) == OK);
 	return 0;
 }

@@ -63,6 +63,11 @@ struct downloader {
 	bool lacks_files;             /* a loss has been found that fails the download */
 	bool may_lack_versions;       /* of files that several archives have */
 	struct results_release_request confirmation; /* its receipt is 0 if none is possible */
+	bool is_packing_job;
+	bool stops_if_unpacked;
+	enum job_directory
+		kept_directory; /* with `kept_index`, as in the first page that has one */
+	uint32_t kept_index;
 };
 
 static bool begin_in_series(struct downloader *d, const struct results_reader *reader)
@@ -318,6 +323,10 @@ static int read_page(struct downloader *d, const struct results_request *request
 						       .held_size_max = HELD_SIZE_MAX,
 						       .report = report_loss,
 						       .context = d});
+	if (d->kept_directory == DIRECTORY_NONE) {
+		d->kept_directory = page->directory;
+		d->kept_index = page->directory_index;
+	}
 	results_page_put_last_step_first(page);
 	result_losses_add_not_run(d->losses, page->not_run);
 	if (page->count > 0)
@@ -340,8 +349,8 @@ static int copy_source(struct downloader *d, const struct results_page *page, ui
 
 	results_reader_init(&reader, &page->sources[i], d->has_archives);
 	d->origin = results_page_origin(page, i);
-	d->is_failed =
-		reader.source.job_has_failed || has_failed_source(page, reader.source.attempt.job);
+	d->is_failed = d->is_packing_job || reader.source.job_has_failed ||
+		       has_failed_source(page, reader.source.attempt.job);
 	const int code = copy_archive(d, &reader);
 
 	if (results_reader_is_done(&reader))
@@ -448,6 +457,11 @@ static int discount_restored(const struct downloader *d, struct absent_elements 
 	return code;
 }
 
+static bool must_pack_first(const struct downloader *d)
+{
+	return d->stops_if_unpacked && d->kept_directory == DIRECTORY_UNPACKED && !d->is_array;
+}
+
 static int copy_pages(struct downloader *d, const char *job, struct absent_elements *absent)
 {
 	struct results_request request = {.confirms = true};
@@ -457,6 +471,8 @@ static int copy_pages(struct downloader *d, const char *job, struct absent_eleme
 	snprintf(request.prefix, sizeof(request.prefix), "%s", job);
 	do {
 		code = read_page(d, &request, &page);
+		if (code == EXIT_OK && must_pack_first(d))
+			return EXIT_ERROR;
 		if (code == EXIT_OK)
 			code = copy_page(d, &page);
 		if (code != EXIT_OK)
@@ -553,43 +569,92 @@ static int download(struct downloader *d, const char *job)
 	return code;
 }
 
-int download_results(struct client *c, const char *job, const char *directory)
+static void mention_directory(const struct downloader *d)
 {
+	char job[JOB_REF_LEN + 1];
+
+	if (d->kept_directory == DIRECTORY_NONE || must_pack_first(d))
+		return;
+	snprintf(job, sizeof(job), "%.8s", d->confirmation.prefix);
+	if (d->is_array)
+		text_append(job, sizeof(job), ".%u", d->kept_index);
+	if (d->kept_directory == DIRECTORY_UNPACKED)
+		fail(EXIT_OK,
+		     "the files stay on the worker; `witan job fetch %s` packs them again, and "
+		     "`witan job fetch %s PATH` gets a part",
+		     job, job);
+	else
+		fail(EXIT_OK,
+		     "the job's directory stays on the worker for now; `witan job fetch %s PATH` "
+		     "gets any path from it, or all with `.`",
+		     job);
+}
+
+/* `d` has only its client, its directory and its options. */
+static int download_merged(struct downloader *d, const char *job)
+{
+	struct client *c = d->c;
 	struct archive_fetcher fetcher;
 	struct download_stage stage;
-	struct downloader d = {
-		.c = c, .directory = directory, .fetcher = &fetcher, .stage = &stage};
 	char advice[128] = "";
 
+	d->fetcher = &fetcher;
+	d->stage = &stage;
 	archive_fetcher_init(&fetcher, c);
 	download_stage_init(&stage, id_none);
 	c->interrupted = prompt_catch_interrupts();
-	const int code = download(&d, job);
+	const int code = download(d, job);
 
 	c->interrupted = NULL;
 	const bool has_stage = download_stage_is_open(&stage);
 
-	if (d.is_complete && !d.may_lack_versions)
+	if (d->is_complete && !d->may_lack_versions)
 		download_stage_remove(&stage);
 	else if (has_stage)
 		download_stage_mention(stage.array);
 	download_stage_close(&stage);
 	archive_fetcher_fini(&fetcher);
-	if (!d.is_complete || d.confirmation.receipt == 0)
+	d->fetcher = NULL;
+	d->stage = NULL;
+	if (code != EXIT_INTERRUPTED)
+		mention_directory(d);
+	if (!d->is_complete || d->confirmation.receipt == 0)
 		return code;
-	if (d.is_array)
+	if (d->is_array)
 		snprintf(advice, sizeof(advice),
 			 "`witan job fetch %.8s --results DIRECTORY` gets them all. ",
-			 d.confirmation.prefix);
-	if (d.may_lack_versions && has_stage)
+			 d->confirmation.prefix);
+	if (d->may_lack_versions && has_stage)
 		fail(EXIT_OK,
 		     "warning: this copy may lack some files, so keep that archive; `tar -x "
 		     "--backup=numbered` unpacks every version in it");
-	else if (d.may_lack_versions)
-		download_warn_unconfirmed(d.confirmation.prefix, advice);
+	else if (d->may_lack_versions)
+		download_warn_unconfirmed(d->confirmation.prefix, advice);
 	else
-		download_confirm(c, &d.confirmation);
+		download_confirm(c, &d->confirmation);
 	return code;
+}
+
+int download_results(struct client *c, const char *job, const char *directory)
+{
+	return download_merged(&(struct downloader){.c = c, .directory = directory}, job);
+}
+
+int download_unless_unpacked(struct client *c, const char *job, const char *directory,
+			     bool *is_unpacked)
+{
+	struct downloader d = {.c = c, .directory = directory, .stops_if_unpacked = true};
+	const int code = download_merged(&d, job);
+
+	*is_unpacked = must_pack_first(&d);
+	return code;
+}
+
+int download_packed_paths(struct client *c, const char *job, const char *directory)
+{
+	struct downloader d = {.c = c, .directory = directory, .is_packing_job = true};
+
+	return download_merged(&d, job);
 }
 
 /* --- Element by element --- */

@@ -9,6 +9,12 @@
  * code. It takes what it can from the array's stage, and removes that after a complete copy. */
 int download_results(struct client *c, const char *job, const char *directory);
 
+/* The same, but if the results could not be packed, it only sets `is_unpacked`. */
+int download_unless_unpacked(struct client *c, const char *job, const char *directory,
+			     bool *is_unpacked);
+/* For a packing job, whose files are those of a job that has failed. So local files are kept. */
+int download_packed_paths(struct client *c, const char *job, const char *directory);
+
 /* --- Element by element. The client must catch interrupts. --- */
 
 struct download_series {

@@ -45,6 +45,9 @@ rpc_handler rpc_handle_session_open;
 rpc_handler rpc_handle_job_cancel, rpc_handle_job_requeue, rpc_handle_job_set;
 /* RPC_JOB_ACTION: every action except cancel. */
 rpc_handler rpc_handle_job_action;
+/* RPC_JOB_PACK: submits a job that packs paths from the directory that another has left. */
+void rpc_handle_job_pack(struct director *d, const struct rpc_request *request,
+			 const struct reply_target *reply);
 /* RPC_JOB_RERUN and RPC_JOB_RERUN_LIMITS: a retry with a new upload or new limits. */
 rpc_handler rpc_handle_job_rerun;
 /* RPC_PLAN: where a job would run if it were next in the queue. */

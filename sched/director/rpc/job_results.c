@@ -7,6 +7,7 @@
 #include "sched/director/control/reply.h"
 #include "sched/director/control/results/file_need.h"
 #include "sched/director/control/results/inputs.h"
+#include "sched/director/control/results/job_directories.h"
 #include "sched/director/control/results/result_originals.h"
 #include "sched/director/control/results/result_retention.h"
 #include "sched/director/control/results/result_terms.h"
@@ -26,6 +27,10 @@ static void add_job(const struct director *d, struct results_page *page, const s
 {
 	struct result_source *source = &page->sources[page->count];
 
+	if (page->directory == DIRECTORY_NONE && page->receipt != 0) {
+		page->directory = job_directories_find(d, job, &(struct result_source){0});
+		page->directory_index = page->directory != DIRECTORY_NONE ? job->array_index : 0;
+	}
 	page->count += result_sources_list(job, source);
 	if (result_sources_find_unsaved(job, &page->sources[page->count]))
 		page->count++;

@@ -21,6 +21,10 @@
 #define DEFAULT_KILL_AFTER_MS 10000u
 /* From the director: names the skipped steps of the job's inputs. */
 #define SKIPPED_STEPS_VARIABLE "WITAN_INPUTS_SKIPPED"
+/* From the director, for a packing job: JOB.STEP.NUMBER of the attempt whose directory it packs in place
+ * of running a command, and SOURCE_OVERLAY_SUFFIX if that had an overlay. This grants no access. */
+#define SOURCE_VARIABLE       "WITAN_FILES_SOURCE"
+#define SOURCE_OVERLAY_SUFFIX " overlay"
 /* From the CLI: the content of a cached overlay has to be compared with the upload. */
 #define REREAD_VARIABLE "WITAN_FILES_REREAD"
 

@@ -123,9 +123,11 @@ enum unpack_mode {
 /* Has the same format. */
 #define CHECKPOINT_FILE "out.checkpoint"
 /* Beside them: what was the job's private workdir, if its result files could not be packed. The
- * launcher has its own place for that, and keeps it for as long as RESULTS_FILE exists. */
+ * launcher has its own place for that (sched/launcher/os/workdirs.h). */
 #define UNPACKED_DIRECTORY "unpacked"
-#define UNPACKED_PATH_MAX  512u
+/* The launcher's name for it, followed by JOB_STEP_NUMBER. */
+#define LAUNCHER_UNPACKED_PREFIX UNPACKED_DIRECTORY "_"
+#define UNPACKED_PATH_MAX        512u
 
 /* The size of the archive, given the start of RESULTS_FILE; 0 if it is incomplete. */
 uint64_t results_archive_size(struct bytes header);

@@ -710,12 +710,13 @@ static const char *describe_unpacked(const struct job *job, char out[RESULTS_TEX
 	/* Once the job has ended, the deletion takes the archives of its other steps too. */
 	const bool has_archives = job_state_is_ended(job->state) && job->results.bytes > 0;
 
-	snprintf(out, RESULTS_TEXT_MAX,
-		 "could not be packed; copy them from %.*s%s%s%s, then: witan job delete-results "
-		 "%.8s",
-		 BYTES_ARG(files->directory), has_path && lacks_paths ? " and " : "",
-		 lacks_paths ? "the paths in the workers' logs" : "",
-		 has_archives ? ", fetch the others" : "", id_text(job->id).s);
+	snprintf(
+		out, RESULTS_TEXT_MAX,
+		"could not be packed; use job fetch, or copy them from %.*s%s%s%s, then: witan job "
+		"delete-results %.8s",
+		BYTES_ARG(files->directory), has_path && lacks_paths ? " and " : "",
+		lacks_paths ? "the paths in the workers' logs" : "",
+		has_archives ? ", fetch the others" : "", id_text(job->id).s);
 	text_sanitize(out, false);
 	return out;
 }

@@ -1,0 +1,83 @@
+/* The path is derived from the packing job's workdir, and not taken from the record: that has it from
+ * the agent, which must not choose what an account's packer reads. */
+#include "sched/supervisor/kept_directory.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "core/base/bytes_ops.h"
+#include "core/base/id.h"
+#include "core/os/directory.h"
+#include "core/os/fd.h"
+#include "sched/image/upload_overlay.h"
+#include "sched/proto/exec/reserved_variables.h"
+#include "sched/proto/files/job_files.h"
+#include "sched/report/report.h"
+
+#define ATTEMPT_NAME_MAX (ID_TEXT_LEN + 32u)
+
+static bool is_attempt_name(const char *name)
+{
+	return id_parse_start(name, &(struct id){0}) == OK &&
+	       name[ID_TEXT_LEN + strspn(name + ID_TEXT_LEN, ".0123456789")] == '\0';
+}
+
+/* Follows no link in the last component, which the job may have replaced. */
+static bool enter(const char *path, struct kept_directory *out)
+{
+	AUTO_FD fd = directory_open(AT_FDCWD, path);
+
+	return fd >= 0 && fstat(fd, &out->st) == 0 && fchdir(fd) == 0 &&
+	       getcwd(out->path, sizeof(out->path)) != NULL;
+}
+
+/* Leaves ENOENT only if it has none of the possible names. */
+static bool enter_any(char *attempt, struct kept_directory *out)
+{
+	char path[PATH_MAX];
+
+	snprintf(path, sizeof(path), "../../%s/" UNPACKED_DIRECTORY, attempt);
+	if (enter(path, out))
+		return true;
+	if (errno != ENOENT)
+		return false;
+	for (char *c = attempt; (c = strchr(c, '.'));)
+		*c = '_';
+	snprintf(path, sizeof(path), "../" LAUNCHER_UNPACKED_PREFIX "%s", attempt);
+	return enter(path, out);
+}
+
+static bool report_gone(void)
+{
+	return report("the job's directory is no longer on its worker");
+}
+
+bool kept_directory_enter(const char *source, struct kept_directory *out)
+{
+	char attempt[ATTEMPT_NAME_MAX + 1];
+	const size_t len = strcspn(source, " ");
+
+	if (!bytes_to_string(bytes_of(source, len), attempt, sizeof(attempt)) ||
+	    !is_attempt_name(attempt))
+		return report(SOURCE_VARIABLE " is malformed");
+	if (!enter_any(attempt, out))
+		return errno == ENOENT ? report_gone()
+				       : report_errno("enter the job's directory", "");
+	if (strcmp(source + len, SOURCE_OVERLAY_SUFFIX) == 0)
+		upload_overlay_enter_changes();
+	return true;
+}
+
+/* The agent and the launcher rename a directory before they delete what it has. */
+bool kept_directory_remains(const struct kept_directory *directory)
+{
+	struct stat st;
+
+	if (lstat(directory->path, &st) == 0 && st.st_ino == directory->st.st_ino)
+		return true;
+	return report_gone();
+}
