@@ -51,7 +51,7 @@ enum effect_kind {
 	EFFECT_RENAME,
 	/* disk: read `len` bytes at `offset`; completes with EVENT_READ. Only this effect accepts
 	 * an absolute path, outside the data directory. With `len` 0 it reports the free disk
-	 * space. */
+	 * space, and the room that the file takes. */
 	EFFECT_READ,
 	EFFECT_VERIFY,  /* verify: check an Ed25519 signature */
 	EFFECT_RESOLVE, /* resolve: DNS lookup; SRV if the name starts with '_' */

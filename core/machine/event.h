@@ -120,6 +120,7 @@ struct event {
 			struct bytes body;
 			/* for a read of length 0; 0 if unknown */
 			uint64_t free_bytes;
+			uint64_t file_bytes; /* likewise: the room that the file takes */
 		} read;
 		struct {
 			uint64_t token;
@@ -180,7 +181,9 @@ struct event {
 			int32_t status;    /* as from waitpid */
 			uint64_t out_size; /* bytes written to stdout */
 			uint64_t err_size;
-			uint64_t dropped_bytes;  /* of those two, that take no room on the disk */
+			uint64_t dropped_bytes; /* of those two, that take no room on the disk */
+			/* The ends of what the files have not taken; see struct keeper_exit. */
+			struct bytes lost_out_tail, lost_err_tail;
 			uint64_t cpu_us;         /* user and system time */
 			uint64_t peak_memory;    /* bytes */
 			bool oom_killed;         /* it was killed for the memory that it took */

@@ -674,6 +674,15 @@ uint64_t data_dir_total_bytes(const struct data_dir *dir)
 	return disk.bytes.total;
 }
 
+uint64_t data_dir_file_bytes(const struct data_dir *dir, const char *name)
+{
+	struct stat st;
+
+	if (fstatat(dir->root_fd, name, &st, AT_SYMLINK_NOFOLLOW) != 0)
+		return 0;
+	return (uint64_t)st.st_blocks * S_BLKSIZE;
+}
+
 /* With fewer, a job's files do not fit, and the disk counts as full. */
 #define FREE_INODES_MIN 16u
 

@@ -43,6 +43,8 @@ struct disk_reader data_dir_disk(struct data_dir *dir);
 uint64_t data_dir_total_bytes(const struct data_dir *dir);
 /* Space available to unprivileged users plus one byte, so that 0 can mean unknown. */
 uint64_t data_dir_free_bytes(const struct data_dir *dir);
+/* The room that the file takes, which leaves out its holes. 0 if it is missing. */
+uint64_t data_dir_file_bytes(const struct data_dir *dir, const char *name);
 
 /* An LRU cache of the files open for appending. Not thread-safe: each disk lane has its own. */
 #define FILE_CACHE_SIZE 8u

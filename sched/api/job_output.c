@@ -360,6 +360,33 @@ static enum job_output_action next_probe(struct job_output *r, uint64_t now_us,
 	return OUTPUT_ATTEMPT_ENDED;
 }
 
+static bool has_later_step_started(const struct job_output *r)
+{
+	const struct job_status *status = r->attempts.status;
+
+	for (uint32_t step = r->attempts.at.step + 1; step < status->step_count; step++)
+		if (job_status_last_attempt(status, step).attempt > 0)
+			return true;
+	return false;
+}
+
+/* Each task of a multi-node job has a reader of its own, or is read in turn without following. */
+static enum hold_reach current_reach(const struct job_output *r)
+{
+	const struct output_selection *selection = r->attempts.selection;
+	const struct job_status *status = r->attempts.status;
+	const bool expects_more = output_attempts_expects_more(&r->attempts);
+	const bool reads_all_steps = status->step_count > 1 && !selection->step[0] &&
+				     !(status->is_gang && selection->follow);
+
+	if (reads_all_steps && (expects_more || has_later_step_started(r)))
+		return HOLD_LATER_STEPS;
+	if (selection->attempt == 0 &&
+	    (expects_more || output_attempts_is_superseded(&r->attempts)))
+		return HOLD_RETRIES;
+	return HOLD_NO_OTHER;
+}
+
 /* A running attempt waits only for a reader that follows it and can still get all of it. Any reader
  * holds one that has ended. */
 static struct output_hold current_hold(const struct job_output *r)
@@ -369,9 +396,7 @@ static struct output_hold current_hold(const struct job_output *r)
 			       !r->merge.has_gap;
 	struct output_hold hold = {.reader = selection->reader,
 				   .duration_s = selection->hold_s,
-				   .covers_later_attempts = wants_all && !selection->step[0] &&
-							    selection->attempt == 0 &&
-							    !r->attempts.status->is_gang};
+				   .reach = current_reach(r)};
 
 	if (selection->reader == 0 || (!selection->follow && output_attempts_is_live(&r->attempts)))
 		return (struct output_hold){0};
@@ -387,8 +412,14 @@ static struct output_hold current_hold(const struct job_output *r)
 bool job_output_release(const struct job_output *r, struct job_output_request *request)
 {
 	const uint64_t received = r->merge.printed[STREAM_OUT] + r->merge.printed[STREAM_ERR];
+	const bool has_lasting_hold =
+		r->has_held_more &&
+		(r->attempts.status->step_count > 1 || r->attempts.status->attempt > 1 ||
+		 !job_status_succeeded(r->attempts.status));
 
-	if (id_is_none(r->worker) || (r->state != OUTPUT_READING && received <= OUTPUT_CHUNK_MAX))
+	/* The worker itself ends any other hold with the last response. */
+	if (id_is_none(r->worker) ||
+	    (r->state != OUTPUT_READING && received <= OUTPUT_CHUNK_MAX && !has_lasting_hold))
 		return false;
 	*request = (struct job_output_request){
 		.method = RPC_OUTPUT,
@@ -416,6 +447,7 @@ static enum job_output_action next_request(struct job_output *r, uint64_t now_us
 	if (!merge_next_request(&r->merge, wait_ms, &request->read))
 		return OUTPUT_WAIT;
 	request->read.hold = current_hold(r);
+	r->has_held_more |= request->read.hold.reach != HOLD_NO_OTHER;
 	return OUTPUT_SEND;
 }
 
@@ -572,6 +604,12 @@ void job_output_reset_requests(struct job_output *r)
 		merge_reset_requests(&r->merge);
 		move_to(r, OUTPUT_READING);
 	}
+}
+
+void job_output_skip(struct job_output *r, const uint64_t offset[STREAM_COUNT])
+{
+	start_merge(r, (struct merge_start){.tail_bytes = UINT64_MAX,
+					    .offset = {offset[STREAM_OUT], offset[STREAM_ERR]}});
 }
 
 void job_output_rewind(struct job_output *r, uint64_t tail_bytes)

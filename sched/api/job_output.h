@@ -63,6 +63,7 @@ struct job_output {
 	struct id worker;
 	struct output_search search;
 	struct output_merge merge;
+	bool has_held_more;            /* a request's hold has covered later attempts */
 	uint64_t failing_since_us;     /* of a series of temporary failures; 0 after a success */
 	uint64_t failed_while_live_us; /* the latest such failure, which used up no patience */
 };
@@ -103,5 +104,7 @@ bool job_output_release(const struct job_output *r, struct job_output_request *r
 
 /* Forget the requests in flight, after a lost connection. */
 void job_output_reset_requests(struct job_output *r);
+/* Right after OUTPUT_ATTEMPT_BEGAN: the driver has the attempt's output up to here. */
+void job_output_skip(struct job_output *r, const uint64_t offset[STREAM_COUNT]);
 /* Read the current attempt again, from `tail_bytes` before its end. It may have just ended. */
 void job_output_rewind(struct job_output *r, uint64_t tail_bytes);

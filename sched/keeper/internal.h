@@ -62,6 +62,7 @@ struct slot {
 	char reason[REASON_SIZE];
 	char *unpacked_directory; /* owned; ENDED: as in struct keeper_exit, or NULL */
 	struct owned_gaps gaps;   /* instead of those in `result` */
+	struct buffer lost_out_tail, lost_err_tail; /* likewise */
 };
 
 struct keeper {

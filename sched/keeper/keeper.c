@@ -27,14 +27,21 @@ struct keeper *keeper_open(const struct keeper_config *config)
 	return k;
 }
 
+static void free_result(struct slot *slot)
+{
+	free(slot->unpacked_directory);
+	slot->unpacked_directory = NULL;
+	owned_gaps_fini(&slot->gaps);
+	buffer_fini(&slot->lost_out_tail);
+	buffer_fini(&slot->lost_err_tail);
+}
+
 void keeper_close(struct keeper *k)
 {
 	if (k == NULL)
 		return;
-	for (uint32_t i = 0; i < k->slot_capacity; i++) {
-		free(k->slots[i].unpacked_directory);
-		owned_gaps_fini(&k->slots[i].gaps);
-	}
+	for (uint32_t i = 0; i < k->slot_capacity; i++)
+		free_result(&k->slots[i]);
 	free(k->slots);
 	free(k);
 }
@@ -131,9 +138,7 @@ static void handle_ack(struct keeper *k, const struct keeper_message *message)
 
 	if (slot == NULL || slot->state != SLOT_ENDED)
 		return;
-	free(slot->unpacked_directory);
-	slot->unpacked_directory = NULL;
-	owned_gaps_fini(&slot->gaps);
+	free_result(slot);
 	slot->state = SLOT_FREE;
 }
 

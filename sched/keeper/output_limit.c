@@ -155,6 +155,19 @@ static uint64_t lasting_bytes(const struct output_limit *limit, uint32_t stream,
 	return stored_bytes(&s);
 }
 
+uint64_t output_limits_room(struct output_limit *const *running, uint32_t count, uint64_t spool_max,
+			    uint64_t earlier_room, uint64_t spare)
+{
+	uint64_t stored = 0;
+
+	for (uint32_t i = 0; i < count; i++)
+		for (uint32_t stream = 0; stream < STREAM_COUNT; stream++)
+			stored += stored_bytes(&running[i]->streams[stream]);
+	if (spare == 0)
+		return min_u64(earlier_room, stored + window_size(spool_max));
+	return stored + min_u64(spare, UINT64_MAX - stored);
+}
+
 void output_limits_share(struct output_limit *const *running, uint32_t count, uint64_t spool_max,
 			 uint64_t room, uint64_t now_us)
 {

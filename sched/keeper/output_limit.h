@@ -47,6 +47,11 @@ uint64_t output_limit_allowed_size(const struct output_limit *limit, uint32_t st
 
 /* Whether output_limits_share() can give, or has given, one of the streams a window. */
 bool output_limit_is_large(const struct output_limit *limit, uint64_t spool_max);
+/* The room for the running attempts' output, after a new measurement of the `spare` bytes above the disk's
+ * low level. Without any, they may still add a window, so that output is not cut at once because something
+ * else has filled the disk. */
+uint64_t output_limits_room(struct output_limit *const *running, uint32_t count, uint64_t spool_max,
+			    uint64_t earlier_room, uint64_t spare);
 /* Give a window to the largest stream without one, if the running attempts exceed spool_max or the `room`
  * on their disk. A spool_max of 0 is unlimited. */
 void output_limits_share(struct output_limit *const *running, uint32_t count, uint64_t spool_max,

@@ -17,6 +17,8 @@ void keeper_send_exited(struct keeper *k, const struct slot *slot, struct outbox
 	must(slot->state == SLOT_ENDED);
 	message.exited.reason = slot->reason;
 	message.exited.gaps = slot->gaps.value;
+	message.exited.lost_out_tail = buffer_bytes(&slot->lost_out_tail);
+	message.exited.lost_err_tail = buffer_bytes(&slot->lost_err_tail);
 	if (slot->unpacked_directory != NULL)
 		message.exited.unpacked_directory = bytes_str(slot->unpacked_directory);
 	keeper_send(k, &message, outbox);

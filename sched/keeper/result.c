@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <sys/wait.h>
 
+#include "core/base/bytes_ops.h"
 #include "core/base/text.h"
 #include "core/proto/rpc.h"
 #include "sched/keeper/internal.h"
@@ -64,6 +65,12 @@ static const char *describe_data_loss(const struct event *event)
 	return "not all of its result files could be saved; its stderr says why";
 }
 
+static void keep_tail(struct buffer *kept, struct bytes tail)
+{
+	buffer_init(kept, OUTPUT_TAIL_MAX);
+	buffer_must_append(kept, tail);
+}
+
 void keeper_handle_exited(struct keeper *k, const struct event *event, struct outbox *outbox)
 {
 	const int status = event->exited.status;
@@ -99,7 +106,10 @@ void keeper_handle_exited(struct keeper *k, const struct event *event, struct ou
 	slot->result.ended_wall_us = event->wall_us;
 	slot->result.out_size = event->exited.out_size;
 	slot->result.err_size = event->exited.err_size;
-	slot->result.dropped_bytes = event->exited.dropped_bytes;
+	slot->result.stored_bytes =
+		event->exited.out_size + event->exited.err_size - event->exited.dropped_bytes;
+	keep_tail(&slot->lost_out_tail, event->exited.lost_out_tail);
+	keep_tail(&slot->lost_err_tail, event->exited.lost_err_tail);
 	slot->result.file_fault = event->exited.file_fault;
 	slot->result.setup_failed = event->exited.setup_failed;
 	slot_set_gaps(slot, event);

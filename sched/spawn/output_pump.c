@@ -6,11 +6,14 @@
 #include <poll.h>
 #include <stdint.h>
 #include <stdio.h>
+#include <string.h>
 #include <sys/eventfd.h>
 #include <sys/inotify.h>
 #include <sys/ioctl.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
+#include "core/base/bytes_ops.h"
 #include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "core/os/fd.h"
@@ -19,6 +22,9 @@
 #define THREAD_STACK_SIZE  (64u << 10) /* the thread only makes system calls */
 #define DISK_FULL_RETRY_MS 100
 #define DISK_FULL_RETRIES  600u /* one minute; after that, output is discarded */
+/* A file is checked for its removal after so many bytes, and at this interval while its writer waits. */
+#define REMOVAL_CHECK_BYTES (4u << 20)
+#define REMOVAL_CHECK_MS    1000
 
 /* A new child copies the keeper's descriptors up to the highest that it needs (exec_child.c). Those
  * of running pumps move above this number, which leaves the low ones to launches. */
@@ -106,12 +112,45 @@ static enum transfer_result discard_stream(struct output_pump *p, uint32_t strea
 	return TRANSFER_PROGRESS;
 }
 
-/* Fallback for file systems without splice. Returns what splice would. */
+/* No limit can reach a file that has lost its name. It would grow without end, or block its writer. */
+static void discard_if_removed(struct output_pump *p, uint32_t stream)
+{
+	struct stat opened, named;
+
+	p->unchecked_bytes[stream] = 0;
+	if (fstat(p->file_fds[stream], &opened) != 0 || !S_ISREG(opened.st_mode))
+		return;
+	if (stat(p->paths[stream], &named) == 0 ? named.st_ino == opened.st_ino : errno != ENOENT)
+		return;
+	errno = ENOENT;
+	(void)discard_stream(p, stream);
+}
+
+/* `len` is at most OUTPUT_TAIL_MAX. */
+static void add_lost_bytes(struct output_pump *p, uint32_t stream, const uint8_t *bytes, size_t len)
+{
+	uint8_t *tail = p->lost_tail[stream];
+
+	memmove(tail, tail + len, OUTPUT_TAIL_MAX - len);
+	memcpy(tail + OUTPUT_TAIL_MAX - len, bytes, len);
+	p->lost_bytes[stream] += len;
+}
+
+void output_pump_copy_lost_tail(const struct output_pump *p, uint32_t stream, struct buffer *out)
+{
+	const size_t len = (size_t)min_u64(p->lost_bytes[stream], OUTPUT_TAIL_MAX);
+
+	buffer_fini(out);
+	buffer_init(out, OUTPUT_TAIL_MAX);
+	buffer_must_append(out, bytes_of(p->lost_tail[stream] + OUTPUT_TAIL_MAX - len, len));
+}
+
+/* For file systems without splice, and for a stream whose file has failed. Returns what splice would. */
 static ssize_t copy_bytes(struct output_pump *p, uint32_t stream, size_t budget)
 {
 	const int from = p->pipe_fds[stream];
 	struct pollfd readable = {.fd = from, .events = POLLIN};
-	uint8_t bytes[4096];
+	uint8_t bytes[OUTPUT_TAIL_MAX];
 
 	if (poll(&readable, 1, 0) == 0) {
 		errno = EAGAIN;
@@ -120,11 +159,16 @@ static ssize_t copy_bytes(struct output_pump *p, uint32_t stream, size_t budget)
 	ssize_t len = read(from, bytes, budget < sizeof(bytes) ? budget : sizeof(bytes));
 	if (len <= 0)
 		return len;
+	if (p->is_discarding[stream]) {
+		add_lost_bytes(p, stream, bytes, (size_t)len);
+		return len;
+	}
 	const ssize_t written = write(p->file_fds[stream], bytes, (size_t)len);
+	const size_t stored = written > 0 ? (size_t)written : 0;
 
 	if (written == len)
 		return len;
-	p->lost_bytes[stream] += (uint64_t)(written > 0 ? len - written : len);
+	add_lost_bytes(p, stream, bytes + stored, (size_t)len - stored);
 	errno = EIO;
 	return -1;
 }
@@ -134,14 +178,13 @@ static enum transfer_result transfer(struct output_pump *p, uint32_t stream, siz
 {
 	ssize_t len = -1;
 
-	if (open_file(p, stream))
+	if (!p->is_discarding[stream] && open_file(p, stream))
 		len = splice(p->pipe_fds[stream], NULL, p->file_fds[stream], NULL, *budget,
 			     SPLICE_F_NONBLOCK);
-	if (len < 0 && errno == EINVAL)
+	if (p->is_discarding[stream] || (len < 0 && errno == EINVAL))
 		len = copy_bytes(p, stream, *budget);
-	if (len > 0 && p->is_discarding[stream])
-		p->lost_bytes[stream] += (uint64_t)len;
 	*budget -= len > 0 ? (size_t)len : 0;
+	p->unchecked_bytes[stream] += len > 0 ? (uint64_t)len : 0;
 	if (len >= 0)
 		return len > 0 ? TRANSFER_PROGRESS : TRANSFER_EOF;
 	if (errno == EAGAIN || errno == EINTR)
@@ -169,14 +212,20 @@ static void wait_for_data(struct output_pump *p, const bool is_open[STREAM_COUNT
 {
 	struct pollfd fds[STREAM_COUNT + 1] = {
 		[STREAM_COUNT] = {.fd = p->wake_fd, .events = POLLIN}};
+	int timeout_ms = -1;
 	eventfd_t count;
 
 	for (uint32_t i = 0; i < STREAM_COUNT; i++) {
+		if (output_pump_is_waiting(p, i) || p->unchecked_bytes[i] >= REMOVAL_CHECK_BYTES)
+			discard_if_removed(p, i);
 		budget[i] = is_open[i] ? stream_budget(p, i) : 0;
+		atomic_store(&p->is_waiting[i], is_open[i] && budget[i] == 0);
+		if (output_pump_is_waiting(p, i))
+			timeout_ms = REMOVAL_CHECK_MS;
 		fds[i] = (struct pollfd){.fd = budget[i] > 0 ? p->pipe_fds[i] : -1,
 					 .events = POLLIN};
 	}
-	(void)poll(fds, STREAM_COUNT + 1, -1);
+	(void)poll(fds, STREAM_COUNT + 1, timeout_ms);
 	if (fds[STREAM_COUNT].revents != 0)
 		(void)eventfd_read(p->wake_fd, &count);
 	for (uint32_t i = 0; i < STREAM_COUNT; i++)
@@ -281,10 +330,13 @@ static void drain_pipe(struct output_pump *p, uint32_t stream)
 	must(err == 0);
 	size_t left = (size_t)pending;
 
-	while (left > 0 && result == TRANSFER_PROGRESS)
+	while (left > 0 && result == TRANSFER_PROGRESS) {
 		result = transfer(p, stream, &left);
-	if (result == TRANSFER_DISK_FULL)
-		p->lost_bytes[stream] += left;
+		if (result == TRANSFER_DISK_FULL) {
+			p->is_discarding[stream] = true;
+			result = TRANSFER_PROGRESS;
+		}
+	}
 }
 
 bool output_pump_close(struct output_pump *p)

@@ -10,6 +10,7 @@
 #include <stdatomic.h>
 #include <sys/types.h>
 
+#include "core/base/limits.h"
 #include "sched/proto/exec/output_index.h"
 
 /* Must not be moved while its thread runs. */
@@ -19,12 +20,16 @@ struct output_pump {
 	int wake_fd;
 	atomic_bool is_stopping;
 	_Atomic uint64_t allowed_size[STREAM_COUNT];
+	atomic_bool is_waiting[STREAM_COUNT]; /* at that size */
+	uint64_t unchecked_bytes
+		[STREAM_COUNT]; /* written since the file was last seen in its place */
 	/* UPGRADE_FROM(0.6.0): delete these two, which serve jobs that its launcher starts. */
 	int inotify_fd; /* borrowed */
 	int mark_wd;    /* watches stdout's pipe for end_mark.h; 0 or less: none */
 	bool running;
 	bool is_discarding[STREAM_COUNT];  /* the file has failed */
 	uint64_t lost_bytes[STREAM_COUNT]; /* that could not be stored, at the end of the stream */
+	uint8_t lost_tail[STREAM_COUNT][OUTPUT_TAIL_MAX]; /* ends with the last of those */
 	pthread_t thread;
 };
 
@@ -41,6 +46,12 @@ static inline bool output_pump_has_lost(const struct output_pump *p)
 }
 /* Stop reading the stream's pipe while its file has this size or more. At first it is UINT64_MAX. */
 void output_pump_allow(struct output_pump *p, uint32_t stream, uint64_t size);
+static inline bool output_pump_is_waiting(const struct output_pump *p, uint32_t stream)
+{
+	return atomic_load(&p->is_waiting[stream]);
+}
+/* After output_pump_close(): replace the content of `out` with the end of the lost bytes. */
+void output_pump_copy_lost_tail(const struct output_pump *p, uint32_t stream, struct buffer *out);
 /* Whether both pipes are empty. */
 bool output_pump_is_empty(const struct output_pump *p);
 /* Stop the thread, drain the pipes as far as disk space allows, and close everything. Returns

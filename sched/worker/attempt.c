@@ -629,6 +629,19 @@ static void read_gaps_note(struct worker *w, struct spool_entry *entry, struct b
 		    entry->gaps_token);
 }
 
+/* `tail` has the bytes that the file has not taken, if any. A stream that still lacks its end has no tail. */
+static void complete_tail(struct buffer *tail, uint64_t size, struct bytes from_file)
+{
+	struct buffer whole = BUFFER_INIT(OUTPUT_TAIL_MAX);
+
+	if (from_file.len + tail->len == min_u64(size, OUTPUT_TAIL_MAX)) {
+		buffer_must_append(&whole, from_file);
+		buffer_must_append(&whole, buffer_bytes(tail));
+	}
+	buffer_fini(tail);
+	*tail = whole;
+}
+
 void attempt_handle_read(struct worker *w, const struct event *event, struct outbox *outbox)
 {
 	for (uint32_t i = w->spool.idle_count; i < w->spool.count; i++) {
@@ -666,16 +679,12 @@ void attempt_handle_read(struct worker *w, const struct event *event, struct out
 		if (entry->state != SPOOL_CLOSING ||
 		    (!is_stdout && entry->err_token != event->read.token))
 			continue;
-		struct buffer *tail = is_stdout ? &entry->out_tail : &entry->err_tail;
-		buffer_clear(tail);
 		if (event->read.err == ERR_NOT_FOUND && entry->end_reason == END_REASON_NONE)
 			spool_entry_set_reason(entry, END_REASON_OTHER,
 					       "its output was removed from the spool");
-		const uint64_t size = is_stdout ? entry->out_size : entry->err_size;
-
-		/* A file that lacks its end has no tail. */
-		if (event->read.err == OK && event->read.body.len == min_u64(size, OUTPUT_TAIL_MAX))
-			buffer_must_append(tail, event->read.body);
+		complete_tail(is_stdout ? &entry->out_tail : &entry->err_tail,
+			      is_stdout ? entry->out_size : entry->err_size,
+			      event->read.err == OK ? event->read.body : BYTES(""));
 		*(is_stdout ? &entry->out_token : &entry->err_token) = 0;
 		finish_if_tails_read(w, entry, outbox);
 		return;

@@ -80,7 +80,7 @@ void evictable_outputs_add(struct evictable_outputs *outputs, enum output_class 
 	struct retained_output copy = *output;
 
 	copy.output_class = (uint8_t)output_class;
-	if (evictable_outputs_is_held(outputs, copy.attempt.job)) {
+	if (output_holds_cover(&outputs->holds, copy.attempt)) {
 		retained_outputs_add(&outputs->held, &copy);
 		return;
 	}
@@ -125,19 +125,15 @@ const struct retained_output *evictable_outputs_find(const struct evictable_outp
 	return found;
 }
 
-bool evictable_outputs_is_held(const struct evictable_outputs *outputs, struct id job)
-{
-	return output_holds_next(&outputs->holds, job, NULL) != NULL;
-}
-
-static const struct retained_output *find_job(const struct evictable_outputs *outputs,
-					      struct id job)
+static const struct retained_output *find_held(const struct evictable_outputs *outputs,
+					       struct id job)
 {
 	const struct retained_outputs *queue;
 
 	for (uint32_t i = 0; (queue = evictable_outputs_queue(outputs, i)); i++)
 		for (uint32_t k = queue->first; k < queue->end; k++)
-			if (id_equal(queue->items[k].attempt.job, job))
+			if (id_equal(queue->items[k].attempt.job, job) &&
+			    output_holds_cover(&outputs->holds, queue->items[k].attempt))
 				return &queue->items[k];
 	return NULL;
 }
@@ -154,7 +150,7 @@ void evictable_outputs_hold(struct evictable_outputs *outputs, struct id job)
 {
 	const struct retained_output *output;
 
-	while (evictable_outputs_is_held(outputs, job) && (output = find_job(outputs, job)))
+	while ((output = find_held(outputs, job)) != NULL)
 		requeue(outputs, output);
 }
 
@@ -163,7 +159,7 @@ void evictable_outputs_release(struct evictable_outputs *outputs)
 	for (uint32_t i = retained_outputs_count(&outputs->held); i-- > 0;) {
 		const struct retained_output *output = retained_outputs_at(&outputs->held, i);
 
-		if (!evictable_outputs_is_held(outputs, output->attempt.job))
+		if (!output_holds_cover(&outputs->holds, output->attempt))
 			requeue(outputs, output);
 	}
 }

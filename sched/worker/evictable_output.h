@@ -26,7 +26,7 @@ struct evictable_outputs {
 	uint32_t count, large_count; /* the first leaves out OUTPUT_LARGE */
 	uint64_t bytes;
 	struct output_holds holds;
-	/* The output of the jobs in `holds`. It has no place in the members above, and is not evicted. */
+	/* The output that `holds` cover. It has no place in the members above, and is not evicted. */
 	struct retained_outputs held;
 };
 
@@ -41,10 +41,9 @@ void evictable_outputs_add(struct evictable_outputs *outputs, enum output_class 
 /* Remove an output that one of the functions below has returned. */
 struct retained_output evictable_outputs_take(struct evictable_outputs *outputs,
 					      const struct retained_output *output);
-bool evictable_outputs_is_held(const struct evictable_outputs *outputs, struct id job);
-/* Call when a job that has output here gets its first hold. */
+/* Call when a hold may have come to cover more of the job's output here. */
 void evictable_outputs_hold(struct evictable_outputs *outputs, struct id job);
-/* Call when holds have ended. */
+/* Call when holds have ended or moved on. */
 void evictable_outputs_release(struct evictable_outputs *outputs);
 /* For iteration over all owners' queues. NULL after the last. */
 const struct retained_outputs *evictable_outputs_queue(const struct evictable_outputs *outputs,

@@ -563,20 +563,19 @@ static void handle_repeated_exit(struct worker *w, struct spool_entry *entry, st
 		keeper_client_ack(entry, outbox);
 }
 
-/* UPGRADE_FROM(0.6.0): use exited->dropped_bytes, which its keeper does not report. */
-static uint64_t dropped_bytes(const struct worker *w, const struct spool_entry *entry,
-			      const struct keeper_exit *exited)
+/* UPGRADE_FROM(0.6.0): use exited->stored_bytes, which its keeper does not report. */
+static uint64_t stored_bytes(const struct worker *w, const struct spool_entry *entry,
+			     const struct keeper_exit *exited)
 {
 	struct assignment assignment;
 
-	if (w->output_server.keeper_takes_holds || exited->dropped_bytes > 0)
-		return exited->dropped_bytes;
+	if (exited->stored_bytes > 0 || w->output_server.keeper_takes_holds)
+		return exited->stored_bytes;
 	if (assignment_decode(buffer_bytes(&entry->assignment), &assignment) != OK)
 		assignment.max_output = 0;
 	const uint64_t max = max_output_of(w, &assignment);
 
-	return (exited->out_size - min_u64(exited->out_size, max)) +
-	       (exited->err_size - min_u64(exited->err_size, max));
+	return min_u64(exited->out_size, max) + min_u64(exited->err_size, max);
 }
 
 static void handle_exited(struct worker *w, const struct keeper_message *message,
@@ -608,7 +607,11 @@ static void handle_exited(struct worker *w, const struct keeper_message *message
 	entry->ended_wall_us = message->exited.ended_wall_us;
 	entry->out_size = message->exited.out_size;
 	entry->err_size = message->exited.err_size;
-	entry->dropped_bytes = dropped_bytes(w, entry, &message->exited);
+	entry->dropped_bytes = entry->out_size + entry->err_size;
+	entry->dropped_bytes -=
+		min_u64(entry->dropped_bytes, stored_bytes(w, entry, &message->exited));
+	buffer_must_append(&entry->out_tail, message->exited.lost_out_tail);
+	buffer_must_append(&entry->err_tail, message->exited.lost_err_tail);
 	entry->usage = (struct resource_usage){message->exited.cpu_us, message->exited.peak_memory};
 	entry->clean = message->exited.clean && !entry->assignment_written;
 	spool_entry_set_reason(
@@ -640,6 +643,7 @@ static bool reconcile_unlisted(struct worker *w, struct spool_entry *entry,
 	spool_entry_move_custody(entry, CUSTODY_RELEASED);
 	entry->status_due_us = w->now_us; /* record the loss for the next agent */
 	entry->ended_wall_us = w->wall_us;
+	entry->is_unmeasured = w->spool.has_unmeasured = true;
 	if (!ran)
 		attempt_recover_results(w, entry, outbox);
 	spool_entry_set_reason(entry, END_REASON_NO_RESULT,

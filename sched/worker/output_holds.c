@@ -96,6 +96,32 @@ const struct job_hold *output_holds_next(const struct output_holds *holds, struc
 	return &holds->items[i];
 }
 
+const struct job_hold *output_holds_find(const struct output_holds *holds, struct id job,
+					 uint64_t reader)
+{
+	return find_hold(holds, job, reader);
+}
+
+bool output_hold_reaches(enum hold_reach reach, struct attempt read, struct attempt other)
+{
+	if (reach == HOLD_NO_OTHER || !id_equal(read.job, other.job))
+		return false;
+	if (reach == HOLD_RETRIES)
+		return other.step == read.step && other.number > read.number;
+	return other.step > read.step || other.number > read.number;
+}
+
+bool output_holds_cover(const struct output_holds *holds, struct attempt attempt)
+{
+	const struct job_hold *item = NULL;
+
+	while ((item = output_holds_next(holds, attempt.job, item)) != NULL)
+		if (item->attempt.number == 0 || attempt_equal(item->attempt, attempt) ||
+		    output_hold_reaches(item->hold.reach, item->attempt, attempt))
+			return true;
+	return false;
+}
+
 void output_holds_expire(struct output_holds *holds, uint64_t now_us)
 {
 	uint32_t kept = 0;

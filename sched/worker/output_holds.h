@@ -1,4 +1,4 @@
-/* The jobs whose output a reader holds on this worker (sched/proto/exec/output_hold.h).
+/* The attempts whose output a reader holds on this worker (sched/proto/exec/output_hold.h).
  *
  * A reader that has been sent more than a pipe surely takes may stall, and then cannot repeat its hold
  * after a restart of the agent. So those holds are saved in OUTPUT_HOLDS_FILE, without a sync. Each
@@ -35,6 +35,13 @@ void output_holds_set(struct output_holds *holds, struct attempt attempt,
 /* The first of the job's holds, or with `previous`, the next one. NULL after the last. */
 const struct job_hold *output_holds_next(const struct output_holds *holds, struct id job,
 					 const struct job_hold *previous);
+/* The hold that this reader has on the job, or NULL. */
+const struct job_hold *output_holds_find(const struct output_holds *holds, struct id job,
+					 uint64_t reader);
+/* Whether the reader of the attempt `read` has yet to come to `other`. */
+bool output_hold_reaches(enum hold_reach reach, struct attempt read, struct attempt other);
+/* Whether any hold covers the attempt. One that was loaded covers its whole job until it is renewed. */
+bool output_holds_cover(const struct output_holds *holds, struct attempt attempt);
 /* Remove the holds that have lapsed. */
 void output_holds_expire(struct output_holds *holds, uint64_t now_us);
 uint64_t output_holds_deadline_us(const struct output_holds *holds);

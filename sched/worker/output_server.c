@@ -9,6 +9,7 @@
 #include "core/machine/respond.h"
 #include "core/proto/rpc.h"
 #include "sched/proto/messages/keeper_protocol.h"
+#include "sched/worker/lost_output.h"
 #include "sched/worker/reader_holds.h"
 #include "sched/worker/unfetched.h"
 
@@ -465,7 +466,7 @@ bool output_server_handle_read(struct output_server *server, const struct event 
 					complete_read(server, reader, part, event, outbox);
 				return true;
 			}
-	return false;
+	return server->spool != NULL && lost_output_handle_read(server->spool, event);
 }
 
 static uint64_t *find_congested(struct output_server *server, uint64_t link)
@@ -544,6 +545,7 @@ void output_server_turn(struct output_server *server, uint64_t now_us, struct sp
 			serve_reader(server, reader, now_us, spool, outbox);
 	}
 	reader_holds_turn(spool, now_us, outbox);
+	lost_output_turn(spool, now_us, server->last_token, outbox);
 }
 
 uint64_t output_server_deadline_us(const struct output_server *server)

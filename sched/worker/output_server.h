@@ -77,7 +77,7 @@ void output_server_fini(struct output_server *server);
 /* Queue an RPC_OUTPUT request. A malformed or excess request gets an error response. */
 void output_server_handle_request(struct output_server *server, const struct event *event,
 				  struct outbox *outbox);
-/* Returns false if the read belongs to no reader. */
+/* Returns false if the read belongs to no reader, and not to lost_output.h either. */
 bool output_server_handle_read(struct output_server *server, const struct event *event,
 			       struct outbox *outbox);
 void output_server_link_down(struct output_server *server, const struct peer *peer);

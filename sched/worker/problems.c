@@ -141,6 +141,10 @@ static void list_keeper(const struct worker *w, struct problem_list *list)
 		problem_add(list, PROBLEM_JOB_UNKILLABLE, "",
 			    "job %.8s has ended, but a process of it has outlived SIGKILL",
 			    id_text(w->keeper_status.stuck_job).s);
+	if (!id_is_none(w->keeper_status.blocked_job))
+		problem_add(list, PROBLEM_JOB_OVERDUE, "",
+			    "job %.8s waits for a reader of its output, for up to an hour",
+			    id_text(w->keeper_status.blocked_job).s);
 	if (w->keeper_status.exposed_file[0] != '\0')
 		problem_add(list, PROBLEM_ROOT_COMMAND_EXPOSED, "",
 			    "%s as root, and another user can change that file",

@@ -23,24 +23,48 @@ static uint64_t sent_bytes(const struct output_chunk *chunk)
 	       chunk->body[STREAM_ERR].len;
 }
 
+static bool may_be_retried(struct spool *spool, struct attempt attempt)
+{
+	const struct spool_entry *entry = spool_find(spool, attempt);
+
+	if (entry != NULL)
+		return entry->state == SPOOL_LOST || entry->code != 0 || entry->signal != 0;
+	const struct retained_output *output = spool_find_retained(spool, attempt);
+
+	return output != NULL && output->output_class == OUTPUT_PREFERRED;
+}
+
+/* Such a reader can stall on the end of this attempt while the next one runs. */
+static bool goes_on(struct spool *spool, const struct output_request *request)
+{
+	return request->hold.reach == HOLD_LATER_STEPS ||
+	       (request->hold.reach == HOLD_RETRIES && may_be_retried(spool, request->attempt));
+}
+
 struct output_hold reader_holds_renew(struct spool *spool, const struct output_request *request,
 				      const struct output_chunk *chunk, uint64_t now_us)
 {
 	struct evictable_outputs *outputs = &spool->evictable;
-	const struct id job = request->attempt.job;
+	const struct attempt read = request->attempt;
 	const uint64_t sent = chunk ? sent_bytes(chunk) : 0;
-	const bool was_held = output_holds_next(&outputs->holds, job, NULL) != NULL;
 	struct output_hold hold = request->hold;
 
 	if (hold.reader == 0)
 		return hold;
-	if (chunk && is_last_response(request, chunk))
+	const struct job_hold *earlier = output_holds_find(&outputs->holds, read.job, hold.reader);
+	const bool is_new = earlier == NULL;
+	const bool has_moved = !is_new && (!attempt_equal(earlier->attempt, read) ||
+					   earlier->hold.reach != hold.reach);
+
+	if (chunk && is_last_response(request, chunk) && !goes_on(spool, request))
 		hold.duration_s = sent > OUTPUT_CHUNK_MAX ? hold.duration_s / AFTER_END_DIVISOR : 0;
-	output_holds_set(&outputs->holds, request->attempt, &hold, sent > OUTPUT_TAIL_MAX, now_us);
-	if (hold.duration_s == 0)
+	output_holds_set(&outputs->holds, read, &hold, sent > OUTPUT_TAIL_MAX, now_us);
+	if (hold.duration_s == 0 || has_moved)
 		evictable_outputs_release(outputs);
-	else if (!was_held && spool_find(spool, request->attempt) == NULL)
-		evictable_outputs_hold(outputs, job);
+	/* The search is costly. Of the attempts behind one in the table, only a parallel step can be older. */
+	if (hold.duration_s > 0 && (is_new || has_moved) &&
+	    (spool_find(spool, read) == NULL || (is_new && hold.reach == HOLD_LATER_STEPS)))
+		evictable_outputs_hold(outputs, read.job);
 	return hold;
 }
 
@@ -77,11 +101,12 @@ void reader_holds_tell_keeper(struct spool *spool, struct attempt read,
 		send_hold(read, hold, outbox);
 		return;
 	}
-	for (uint32_t i = spool->idle_count; i < spool->count && hold->covers_later_attempts; i++) {
+	for (uint32_t i = spool->idle_count; i < spool->count && hold->reach != HOLD_NO_OTHER;
+	     i++) {
 		const struct spool_entry *entry = spool->entries[i];
 
-		if (id_equal(entry->attempt.job, read.job) && spool_entry_is_running(entry) &&
-		    outbox_has_space(outbox))
+		if (output_hold_reaches(hold->reach, read, entry->attempt) &&
+		    spool_entry_is_running(entry) && outbox_has_space(outbox))
 			send_hold_from_beginning(entry->attempt, *hold, outbox);
 	}
 }
@@ -96,7 +121,8 @@ void reader_holds_handle_start(struct spool *spool, struct attempt started, stru
 			return;
 		if (attempt_equal(item->attempt, started))
 			send_hold(started, &item->hold, outbox);
-		else if (item->hold.covers_later_attempts && !is_running(spool, item->attempt))
+		else if (output_hold_reaches(item->hold.reach, item->attempt, started) &&
+			 !is_running(spool, item->attempt))
 			send_hold_from_beginning(started, item->hold, outbox);
 	}
 }

@@ -1,4 +1,4 @@
-/* Acts on the holds in readers' requests: keeps their jobs' output from eviction, and passes their
+/* Acts on the holds in readers' requests: keeps their output from eviction, and passes their
  * positions to the keeper, which has them across a restart of the agent. */
 #pragma once
 

@@ -60,7 +60,7 @@ static void drop_output_blocking_status(struct worker *w, struct outbox *outbox)
 		struct spool_entry *entry = w->spool.entries[i];
 
 		if (blocks_its_status(entry) &&
-		    !evictable_outputs_is_held(&w->spool.evictable, entry->attempt.job) &&
+		    !output_holds_cover(&w->spool.evictable.holds, entry->attempt) &&
 		    entry->disk_bytes > (largest ? largest->disk_bytes : 0))
 			largest = entry;
 	}

@@ -245,7 +245,7 @@ static bool may_forget(const struct spool_entry *entry)
 {
 	const bool settled = entry->state == SPOOL_ACKED || !entry->may_be_resent;
 
-	return settled && entry->write_token == 0 && entry->results_token == 0 &&
+	return settled && entry->write_token == 0 && !spool_entry_is_being_measured(entry) &&
 	       entry->status_due_us == UINT64_MAX && entry->ended_wall_us > 0;
 }
 
@@ -338,7 +338,7 @@ static void trim_finished(struct spool *s, bool include_empty)
 
 static bool is_held_by_reader(const struct spool *s, const struct spool_entry *entry)
 {
-	return evictable_outputs_is_held(&s->evictable, entry->attempt.job);
+	return output_holds_cover(&s->evictable.holds, entry->attempt);
 }
 
 uint64_t spool_retained_bytes(const struct spool *s)
@@ -367,7 +367,7 @@ static const struct retained_output *next_by_age(struct spool *s, uint64_t cutof
 	return oldest && oldest->ended_wall_us < cutoff_wall_us ? oldest : NULL;
 }
 
-/* An owner's latest attempts stay in the table until nothing else of theirs is left, because clients
+/* An owner's latest attempts stay in the table until nothing older of theirs is left, because clients
  * may still be reading their output. */
 static const struct retained_output *next_of_owner(struct spool *s,
 						   const struct owner_output *owner,
@@ -375,9 +375,13 @@ static const struct retained_output *next_of_owner(struct spool *s,
 {
 	uint32_t i = 0;
 
-	while (i < s->idle_count &&
-	       !evictable_outputs_next(&s->evictable, owner, OUTPUT_BY_BYTES)) {
+	while (i < s->idle_count) {
+		const struct retained_output *next =
+			evictable_outputs_next(&s->evictable, owner, OUTPUT_BY_BYTES);
 		struct spool_entry *entry = s->entries[i];
+
+		if (next && next->ended_wall_us <= entry->ended_wall_us)
+			break;
 		const bool may_be_theirs =
 			entry->owner == owner->owner || entry->owner == OUTPUT_OWNER_UNKNOWN;
 
@@ -770,6 +774,8 @@ static void load_entry(void *context, const char *name)
 		spool_entry_move(entry, same_boot ? SPOOL_ACCEPTED : SPOOL_LOST);
 		/* unknown without the assignment, so clear it */
 		entry->owns_workdir |= !entry->assignment_written;
+		entry->is_unmeasured = !same_boot;
+		loader->spool->has_unmeasured |= !same_boot;
 		if (same_boot)
 			spool_entry_set_reason(entry, END_REASON_NONE, NULL);
 		else

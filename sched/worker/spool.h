@@ -154,6 +154,7 @@ struct spool_entry {
 	bool clean;              /* ended and left no files */
 	uint64_t ending_us;      /* when its command ended, or it was told to stop; 0 before that */
 	bool is_stuck;           /* it has outlived SIGKILL */
+	bool is_unmeasured;      /* LOST: see lost_output.h */
 	bool setup_failed;       /* CLOSING: as the keeper has reported it */
 	enum kill_urgency kill_urgency;
 	enum end_reason kill_end_reason;
@@ -161,7 +162,7 @@ struct spool_entry {
 	uint64_t timeout_ms;     /* replaces the assignment's, unless it is 0 */
 	uint64_t timeout_serial; /* of the change that awaits an answer; 0: none */
 	uint64_t write_token;    /* of the write in flight; 0: none */
-	uint64_t out_token;      /* of the tail reads in flight */
+	uint64_t out_token;      /* of the reads in flight: of its tails, or if LOST, its sizes */
 	uint64_t err_token;
 	uint64_t results_token;    /* of the read of their size */
 	uint64_t checkpoint_token; /* likewise */
@@ -212,6 +213,12 @@ static inline bool spool_entry_is_stuck(const struct spool_entry *entry)
 	return entry->is_stuck && spool_entry_is_running(entry);
 }
 
+static inline bool spool_entry_is_being_measured(const struct spool_entry *entry)
+{
+	return entry->is_unmeasured || entry->results_token != 0 || entry->out_token != 0 ||
+	       entry->err_token != 0;
+}
+
 /* Whether the attempt belongs in the inventory that is sent to the director. */
 static inline bool spool_entry_is_held(const struct spool_entry *entry)
 {
@@ -232,6 +239,7 @@ struct spool {
 	struct promised_outputs promised;
 	bool has_counted_deliveries; /* an archive may be DELIVERY_COUNTED */
 	bool has_new_delivery;       /* cleared by disk_space.c */
+	bool has_unmeasured;         /* an entry may be `is_unmeasured` */
 	bool is_loading;             /* `promised` is not sorted yet */
 	bool results_changed;        /* one has changed its state; cleared by result_checks.c */
 	struct fence highest_fence;  /* the value on disk */

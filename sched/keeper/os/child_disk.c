@@ -310,6 +310,7 @@ const struct keeper_status *children_status(struct children *c)
 		disk_sampler_set_launcher_dir(c->disks.sampler, launcher->directory);
 	}
 	status->stuck_job = c->survivors.stuck_job;
+	status->blocked_job = c->output_sharing.blocked_job;
 	memcpy(status->exposed_file, launcher->exposed_file, sizeof(status->exposed_file));
 	return status;
 }

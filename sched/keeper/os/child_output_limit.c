@@ -6,6 +6,8 @@
 
 /* To notice a hold that has lapsed, and the growth of small streams. */
 #define IDLE_CHECK_US SECOND_US
+/* A job that has waited this long is reported to the agent. */
+#define BLOCKED_US (5 * SECOND_US)
 
 void child_schedule_output_limit(struct children *c, const struct child *child)
 {
@@ -27,12 +29,9 @@ void children_hold_output(struct children *c, int32_t pid, const struct output_h
 	child_schedule_output_limit(c, child);
 }
 
-/* What output can take before the disk is low. It is not measured again while output is large, so that
- * no output is cut because something else fills the disk later. */
-static uint64_t disk_room(const struct children *c)
+/* What can still be written before the disk is low. */
+static uint64_t spare_bytes(struct disk_level level)
 {
-	const struct disk_level level = c->disks.sample.levels[DISK_OF_DATA][RESOURCE_BYTES];
-
 	if (level.total == 0)
 		return UINT64_MAX;
 	return level.free -
@@ -42,6 +41,7 @@ static uint64_t disk_room(const struct children *c)
 static void share_spool(struct children *c, uint64_t now_us)
 {
 	struct output_sharing *sharing = &c->output_sharing;
+	const struct disk_level level = c->disks.sample.levels[DISK_OF_DATA][RESOURCE_BYTES];
 	struct child *child;
 	uint32_t count = 0;
 
@@ -50,7 +50,11 @@ static void share_spool(struct children *c, uint64_t now_us)
 		sharing->limits[count++] = &child->output.limit;
 	}
 	if (!sharing->has_large_output)
-		sharing->room = disk_room(c);
+		sharing->room = spare_bytes(level); /* the sample may be older than the output */
+	else if (level.free != sharing->measured_free)
+		sharing->room = output_limits_room(sharing->limits, count, sharing->spool_max,
+						   sharing->room, spare_bytes(level));
+	sharing->measured_free = level.free;
 	output_limits_share(sharing->limits, count, sharing->spool_max, sharing->room, now_us);
 }
 
@@ -64,6 +68,20 @@ static void apply_limit(struct children *c, struct child *child, uint64_t now_us
 				  output_limit_allowed_size(&child->output.limit, i));
 }
 
+static void note_if_blocked(struct children *c, struct child *child, uint64_t now_us)
+{
+	const struct output_limit *limit = &child->output.limit;
+	bool is_blocked = false;
+
+	for (uint32_t i = 0; i < STREAM_COUNT; i++)
+		is_blocked |= output_pump_is_waiting(&child->pump, i) &&
+			      limit->streams[i].size >= output_limit_allowed_size(limit, i);
+	if (!is_blocked || child->flowing_us == 0)
+		child->flowing_us = now_us;
+	else if (now_us >= child->flowing_us + BLOCKED_US)
+		c->output_sharing.blocked_job = child->attempt.job;
+}
+
 void children_limit_output(struct children *c, uint64_t now_us)
 {
 	struct output_sharing *sharing = &c->output_sharing;
@@ -75,11 +93,13 @@ void children_limit_output(struct children *c, uint64_t now_us)
 	sharing->due_us = UINT64_MAX;
 	share_spool(c, now_us);
 	sharing->has_large_output = false;
+	sharing->blocked_job = id_none;
 	LIST_FOREACH (child, &c->running, link) {
 		if (!output_limit_is_large(&child->output.limit, sharing->spool_max))
 			continue;
 		sharing->due_us = min_u64(sharing->due_us, now_us + IDLE_CHECK_US);
 		sharing->has_large_output = true;
 		apply_limit(c, child, now_us);
+		note_if_blocked(c, child, now_us);
 	}
 }

@@ -134,6 +134,8 @@ void children_close(struct children *c)
 	free(c->trees);
 	free(c->output_sharing.limits);
 	owned_gaps_fini(&c->gaps);
+	for (uint32_t i = 0; i < STREAM_COUNT; i++)
+		buffer_fini(&c->lost_tails[i]);
 	launcher_close(c->launcher);
 	controllers_fini(&c->controllers);
 	fd_close(c->inotify_fd);
@@ -499,8 +501,11 @@ static void end_child(struct children *c, struct child *child, uint64_t now_us, 
 
 		size[i] += child->pump.lost_bytes[i];
 		dropped_bytes += child->pump.lost_bytes[i] + (gap.to - gap.from);
+		output_pump_copy_lost_tail(&child->pump, i, &c->lost_tails[i]);
 	}
 	out->exited.dropped_bytes = dropped_bytes;
+	out->exited.lost_out_tail = buffer_bytes(&c->lost_tails[STREAM_OUT]);
+	out->exited.lost_err_tail = buffer_bytes(&c->lost_tails[STREAM_ERR]);
 	out->exited.out_size = size[STREAM_OUT];
 	out->exited.err_size = size[STREAM_ERR];
 	describe_memory(c, child, now_us, out);

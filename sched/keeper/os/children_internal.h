@@ -73,6 +73,7 @@ struct child {
 	char private_workdir[KEEPER_TEXT_MAX];
 	struct output_pump pump;
 	struct output_watch output;
+	uint64_t flowing_us;            /* when its large output last had room to grow */
 	struct deadline_notice *notice; /* may be NULL */
 	struct part_sender *parts;      /* NULL unless it is an early start */
 	int launcher_fd;                /* if tree.supervisor is set */
@@ -160,7 +161,9 @@ struct survivors {
 struct output_sharing {
 	uint64_t spool_max; /* as the latest spawn gave it */
 	bool has_large_output;
-	uint64_t room; /* on the disk, when the first output became large */
+	uint64_t room;          /* see output_limits_room() */
+	uint64_t measured_free; /* of the sample from which that is */
+	struct id blocked_job;  /* as in struct keeper_status */
 	uint64_t checked_us, due_us;
 	struct output_limit **limits; /* scratch */
 	uint32_t capacity;
@@ -199,6 +202,7 @@ struct children {
 	struct launch_result launched; /* backs the strings of the last SPAWNED event */
 	char unpacked_directory[UNPACKED_PATH_MAX]; /* likewise, and of EXITED */
 	struct owned_gaps gaps;                     /* backs those of the last EXITED event */
+	struct buffer lost_tails[STREAM_COUNT];     /* likewise */
 };
 
 /* --- child_table.c --- */

@@ -70,8 +70,10 @@ struct keeper_exit {
 	uint64_t ended_wall_us;
 	uint64_t out_size;
 	uint64_t err_size;
-	uint64_t dropped_bytes; /* of those two, that take no room on the disk */
-	const char *reason;     /* "": the job ended on its own */
+	uint64_t stored_bytes; /* of those two, that take room on the disk */
+	/* Borrowed: up to OUTPUT_TAIL_MAX bytes from the end of each stream, that its file lacks. */
+	struct bytes lost_out_tail, lost_err_tail;
+	const char *reason; /* "": the job ended on its own */
 	enum end_reason end_reason;
 	enum file_fault file_fault;
 	bool setup_failed; /* its directory, devices or the like could not be prepared */

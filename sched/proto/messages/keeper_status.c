@@ -30,7 +30,8 @@ CODEC_CHECKED(keeper_status, check_type,
 	      FIELD_STR(exposed_file),
 	      FIELD_ID(stuck_job),
 	      FIELDS_IF_SET(FIELD_BOOL(is_short_of_memory), FIELD_BOOL(launcher_disk.has_byte_quota),
-			    FIELD_BOOL(launcher_disk.has_inode_quota)));
+			    FIELD_BOOL(launcher_disk.has_inode_quota)),
+	      FIELDS_IF_SET(FIELD_ID(blocked_job)));
 
 static bool fillers_equal(const struct disk_filler *a, const struct disk_filler *b)
 {
@@ -41,6 +42,7 @@ static bool fillers_equal(const struct disk_filler *a, const struct disk_filler 
 bool keeper_status_equal(const struct keeper_status *a, const struct keeper_status *b)
 {
 	return a->type == b->type && id_equal(a->stuck_job, b->stuck_job) &&
+	       id_equal(a->blocked_job, b->blocked_job) &&
 	       a->is_short_of_memory == b->is_short_of_memory && a->measurement == b->measurement &&
 	       a->launcher_disk.free_bytes == b->launcher_disk.free_bytes &&
 	       a->launcher_disk.total_bytes == b->launcher_disk.total_bytes &&

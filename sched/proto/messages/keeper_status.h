@@ -33,6 +33,8 @@ struct keeper_status {
 	struct id
 		stuck_job; /* it has ended, but a process of it has outlived SIGKILL; or id_none */
 	bool is_short_of_memory; /* it has run out, and stopping a job is not about to end that */
+	struct id
+		blocked_job; /* it has waited for some time for a reader of its output; or id_none */
 };
 
 MUST_USE enum err keeper_status_encode(const struct keeper_status *message, struct buffer *out);
