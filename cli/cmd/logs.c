@@ -2,7 +2,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "cli/base/prompt.h"
+#include "cli/base/deferred_exit.h"
 #include "cli/client/arguments.h"
 #include "cli/cmd/commands.h"
 #include "cli/cmd/common.h"
@@ -169,17 +169,15 @@ static int print_array(struct command_context *ctx, const struct follow_options 
 	return print_elements(ctx->client, follow, indexes ? &selected : NULL, false);
 }
 
-/* A job can wait for its follower, so Ctrl-C first ends the follower's hold. SIGTERM must still end a
- * write that is blocked. */
+/* A job can wait for its follower, so a signal first ends the follower's hold. */
 static int print_job(struct client *c, struct follow_options *follow, struct follow_result *result)
 {
-	if (!follow->until_end || follow->tail)
+	if (!follow->until_end)
 		return follow_job(c, follow, result);
-	c->interrupted = follow->interrupted = prompt_catch_interrupts();
-	signal(SIGTERM, SIG_DFL);
+	c->interrupted = follow->interrupted = deferred_exit_begin();
 	const int code = follow_job(c, follow, result);
 
-	prompt_release_interrupts();
+	deferred_exit_end();
 	return code;
 }
 

@@ -40,6 +40,9 @@ struct downloader {
 	struct element_download *element;
 	struct archive_fetcher *fetcher;
 	struct download_stage *stage; /* closed if there is none */
+	bool is_one_element;          /* of the stage's array, or of a series */
+	uint32_t element_index;
+	bool is_only_staged;      /* the director no longer lists that element */
 	uint32_t staged_position; /* the archives before it are of elements that have been passed */
 	uint32_t element_count;   /* that the director has listed with archives */
 	uint32_t restored_count;  /* elements that only the stage has */
@@ -204,27 +207,47 @@ static int report_failure(struct downloader *d, const struct results_reader *rea
 	return code;
 }
 
-/* An element's own directory needs the files that are as they were uploaded. */
+/* An element that is fetched on its own needs the files that are as they were uploaded. */
 static const struct staged_archive *find_staged(const struct downloader *d,
 						const struct result_source *source)
 {
 	const struct staged_archive *staged = staged_index_find(&d->stage->index, source);
 
-	return staged && !(d->element && staged->lacks_unchanged) ? staged : NULL;
+	return staged && !(d->is_one_element && staged->lacks_unchanged) ? staged : NULL;
+}
+
+static int copy_staged(struct downloader *d, const struct staged_archive *staged,
+		       struct results_reader *reader)
+{
+	if (d->is_one_element && staged->lacks_unchanged && !reader->changed_only)
+		report_message(d,
+			       "warning: this copy leaves out uploaded files that the job did not "
+			       "change, because the cluster no longer has its results");
+	if (download_stage_read(d->stage, staged, reader, (struct archive_sink){deliver, d}))
+		return EXIT_OK;
+	return client_is_interrupted(d->c) ? EXIT_INTERRUPTED : EXIT_ERROR;
+}
+
+/* After a fetch with this result. */
+static bool is_gone(const struct downloader *d, const struct results_reader *reader, int code)
+{
+	if (code == EXIT_OK || code == EXIT_INTERRUPTED || reader->offset > 0)
+		return false;
+	return client_is_retryable(code) ? results_reader_gives_up(reader)
+					 : d->fetcher->was_not_found;
 }
 
 /* An archive that is missing as a whole is counted, and the download continues. */
 static int copy_archive(struct downloader *d, struct results_reader *reader)
 {
-	const struct staged_archive *staged = find_staged(d, &reader->source);
-	const struct archive_sink sink = {deliver, d};
+	const struct staged_archive *staged = staged_index_find(&d->stage->index, &reader->source);
 
-	if (staged && download_stage_read(d->stage, staged, reader, sink))
-		return EXIT_OK;
-	if (staged)
-		return client_is_interrupted(d->c) ? EXIT_INTERRUPTED : EXIT_ERROR;
-	const int code = archive_fetch(d->fetcher, reader, sink);
+	if (staged && (d->is_only_staged || find_staged(d, &reader->source)))
+		return copy_staged(d, staged, reader);
+	const int code = archive_fetch(d->fetcher, reader, (struct archive_sink){deliver, d});
 
+	if (staged && is_gone(d, reader, code))
+		return copy_staged(d, staged, reader);
 	if (d->fetcher->was_skipped) {
 		if (count_absent(d, reader, code) && d->missing == 1)
 			report_failure(d, reader, code);
@@ -273,27 +296,66 @@ static void report_loss(void *context, const struct result_loss *loss)
 static int request_page(struct downloader *d, const struct results_request *request,
 			struct bytes *body)
 {
-	const int code =
-		client_call(d->c, RPC_JOB_RESULTS, id_none,
-			    ARGUMENTS(results_request_encode, request), PAGE_TIMEOUT_MS, body);
+	return client_call(d->c, RPC_JOB_RESULTS, id_none,
+			   ARGUMENTS(results_request_encode, request), PAGE_TIMEOUT_MS, body);
+}
 
-	if (code == EXIT_OK || code == EXIT_INTERRUPTED)
+static bool is_element_staged(const struct downloader *d)
+{
+	const struct staged_index *staged = &d->stage->index;
+
+	return d->is_one_element && staged_index_seek(staged, d->element_index) <
+					    staged_index_seek(staged, d->element_index + 1);
+}
+
+/* `page` is the array's, which has the same paths. */
+static void list_staged_element(const struct downloader *d, struct results_page *page)
+{
+	const struct staged_index *staged = &d->stage->index;
+	const uint32_t end = staged_index_seek(staged, d->element_index + 1);
+
+	page->job = job_array_element_id(d->stage->array, d->element_index);
+	page->count = page->cursor = page->not_run = page->released = page->forgotten = 0;
+	page->receipt = 0;
+	for (uint32_t i = staged_index_seek(staged, d->element_index); i < end; i++)
+		page->sources[page->count++] =
+			download_stage_source(d->stage, &staged->archives[i]);
+}
+
+static int fetch_page(struct downloader *d, const struct results_request *request,
+		      struct results_page *page)
+{
+	struct results_request of_array = {.confirms = true};
+	struct bytes body = {0};
+	int code = request_page(d, request, &body);
+
+	if (code != EXIT_OK && d->c->error_kind == RPC_ERROR_NOT_FOUND && is_element_staged(d)) {
+		d->is_only_staged = true;
+		id_format(d->stage->array, of_array.prefix);
+		code = request_page(d, &of_array, &body);
+	}
+	if (code == EXIT_INTERRUPTED)
 		return code;
-	d->has_lost_archive = d->element && d->c->error_kind == RPC_ERROR_NOT_FOUND;
-	return d->has_lost_archive ? code : fail(code, "%s", d->c->error);
+	if (code != EXIT_OK) {
+		d->has_lost_archive = d->element && d->c->error_kind == RPC_ERROR_NOT_FOUND;
+		return d->has_lost_archive ? code : fail(code, "%s", d->c->error);
+	}
+	if (results_page_decode(body, page) != OK)
+		return fail_bad_response();
+	if (d->is_only_staged)
+		list_staged_element(d, page);
+	return EXIT_OK;
 }
 
 static int read_page(struct downloader *d, const struct results_request *request,
 		     struct results_page *page)
 {
-	struct bytes body = {0};
-	const int code = request_page(d, request, &body);
+	const int code = fetch_page(d, request, page);
 
 	if (code != EXIT_OK)
 		return code;
 	buffer_clear(&d->patterns);
-	if (results_page_decode(body, page) != OK ||
-	    buffer_append(&d->patterns, page->download) != OK ||
+	if (buffer_append(&d->patterns, page->download) != OK ||
 	    buffer_append(&d->patterns, bytes_of("", 1)) != OK)
 		return fail_bad_response();
 	if (page->download.len == 0)
@@ -304,7 +366,7 @@ static int read_page(struct downloader *d, const struct results_request *request
 		id_format(page->job, d->confirmation.prefix);
 		d->confirmation.receipt = page->receipt;
 	}
-	if (!d->element && request->cursor == 0) {
+	if (!d->is_one_element && request->cursor == 0) {
 		download_stage_init(d->stage, page->job);
 		if (download_stage_open(d->stage, d->directory) != EXIT_OK)
 			return EXIT_ERROR;
@@ -384,7 +446,7 @@ static int restore_elements_before(struct downloader *d, uint32_t index)
 	const struct staged_index *staged = &d->stage->index;
 	int code = EXIT_OK;
 
-	if (d->element)
+	if (d->is_one_element)
 		return EXIT_OK;
 	while (code == EXIT_OK && d->staged_position < staged_index_seek(staged, index))
 		code = restore_element(d);
@@ -602,10 +664,15 @@ static int download_merged(struct downloader *d, const char *job)
 	d->stage = &stage;
 	archive_fetcher_init(&fetcher, c);
 	download_stage_init(&stage, id_none);
-	c->interrupted = prompt_catch_interrupts();
-	const int code = download(d, job);
+	int code = download_stage_open_for_element(&stage, d->directory, job, &d->element_index);
 
+	d->is_one_element = download_stage_is_open(&stage);
+	c->interrupted = prompt_catch_interrupts();
+	if (code == EXIT_OK)
+		code = download(d, job);
 	c->interrupted = NULL;
+	if (d->is_one_element) /* it stays for the others */
+		download_stage_close(&stage);
 	const bool has_stage = download_stage_is_open(&stage);
 
 	if (d->is_complete && !d->may_lack_versions)
@@ -692,6 +759,8 @@ int download_element(struct download_series *series, struct element_download *el
 			       .directory = element->directory,
 			       .series = series,
 			       .element = element,
+			       .is_one_element = true,
+			       .element_index = element->index,
 			       .fetcher = &series->fetcher,
 			       .stage = &series->stage};
 	const int code = download(&d, id_text(element->job).s);

@@ -37,6 +37,7 @@ enum download_outcome {
 };
 
 struct element_download {
+	uint32_t index; /* in its array */
 	struct id job;
 	const char *directory;
 	bool has_succeeded; /* otherwise its failure explains a path without a file */

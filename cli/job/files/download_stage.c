@@ -1,9 +1,11 @@
 /* Writes and reads the files of a stage. */
 #include "cli/job/files/download_stage.h"
 
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
+#include <string.h>
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -12,10 +14,12 @@
 #include "cli/job/files/spare_room.h"
 #include "core/base/minmax.h"
 #include "core/base/must.h"
+#include "core/base/text.h"
 #include "core/os/directory.h"
 #include "core/os/fd.h"
 #include "sched/api/results_reader.h"
 
+#define NAME_PREFIX    ".witan-download-"
 #define ARCHIVES_FILE  "archives.tar"
 #define INDEX_FILE     "index"
 #define INDEX_SIZE_MAX ((size_t)STAGED_ARCHIVES_MAX * STAGED_RECORD_MAX)
@@ -45,7 +49,7 @@ void download_stage_close(struct download_stage *stage)
 
 static void set_path(struct download_stage *stage, const char *parent)
 {
-	snprintf(stage->path, sizeof(stage->path), "%s/.witan-download-%s", parent,
+	snprintf(stage->path, sizeof(stage->path), "%s/" NAME_PREFIX "%s", parent,
 		 id_text(stage->array).s);
 }
 
@@ -204,6 +208,45 @@ int download_stage_open(struct download_stage *stage, const char *directory)
 		return EXIT_OK;
 	return fail(EXIT_ERROR, "cannot read the files that were fetched earlier, in %s: %s",
 		    stage->path, strerror(errno));
+}
+
+/* Returns id_none unless exactly one stage there is of an array whose id starts with `prefix`. */
+static struct id find_array(const char *directory, struct bytes prefix)
+{
+	DIR *listing = opendir(directory);
+	struct id found = id_none, array;
+	uint32_t count = 0;
+
+	if (listing == NULL)
+		return id_none;
+	for (const struct dirent *entry; (entry = readdir(listing)) != NULL;) {
+		if (strncmp(entry->d_name, NAME_PREFIX, strlen(NAME_PREFIX)) != 0)
+			continue;
+		const char *id = entry->d_name + strlen(NAME_PREFIX);
+
+		if (strncmp(id, (const char *)prefix.data, prefix.len) == 0 &&
+		    id_parse(id, &array) == OK) {
+			found = array;
+			count++;
+		}
+	}
+	closedir(listing);
+	return count == 1 ? found : id_none;
+}
+
+int download_stage_open_for_element(struct download_stage *stage, const char *directory,
+				    const char *reference, uint32_t *index)
+{
+	const char *dot = strchr(reference, '.');
+
+	if (dot == NULL || dot == reference || text_to_u32(dot + 1, index) != OK)
+		return EXIT_OK;
+	const struct bytes prefix = bytes_of(reference, (size_t)(dot - reference));
+
+	stage->array = find_array(directory, prefix);
+	if (id_is_none(stage->array))
+		stage->array = find_array(".", prefix);
+	return id_is_none(stage->array) ? EXIT_OK : download_stage_open(stage, directory);
 }
 
 struct result_source download_stage_source(const struct download_stage *stage,

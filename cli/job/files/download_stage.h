@@ -48,6 +48,10 @@ bool download_stage_sync(struct download_stage *stage);
 /* Looks in `directory`, and then in the current one. Leaves it closed if there is none. Prints its
  * error, and returns the exit code. */
 int download_stage_open(struct download_stage *stage, const char *directory);
+/* The same for an element that is given as ID.INDEX, where ID may be a prefix. It leaves the stage closed
+ * for any other reference. */
+int download_stage_open_for_element(struct download_stage *stage, const char *directory,
+				    const char *reference, uint32_t *index);
 /* The source that the director listed for it. */
 struct result_source download_stage_source(const struct download_stage *stage,
 					   const struct staged_archive *archive);

@@ -15,9 +15,11 @@
 #include "cli/client/failover.h"
 #include "cli/job/files/early_download.h"
 #include "cli/job/follow/array_output.h"
+#include "cli/job/follow/early_output.h"
 #include "cli/job/follow/live_progress.h"
 #include "cli/job/follow/started_elements.h"
 #include "core/base/limits.h"
+#include "core/base/minmax.h"
 #include "sched/api/files.h"
 
 #define RELEASE_TIMEOUT_MS 1000
@@ -29,6 +31,7 @@ struct array_follower {
 	struct element_rounds rounds;
 	struct ordered_output ordered;
 	struct array_output output;
+	struct early_output early_output;
 	struct early_download *download; /* may be NULL */
 	uint32_t earlier_end_count;      /* the count of the round before */
 	uint32_t unfound_count; /* of those ends, after the last listing; they never started */
@@ -146,6 +149,8 @@ static int visit_ended(struct array_follower *f)
 	}
 	int code = EXIT_OK;
 
+	/* A retry makes the count too high for one round. */
+	f->unfound_count = (uint32_t)min_u64(f->unfound_count, count_unfound_ends(f));
 	if (count_unfound_ends(f) > f->unfound_count && !f->output.is_closed) {
 		code = visit_out_of_turn(f);
 		f->unfound_count = count_unfound_ends(f);
@@ -172,6 +177,8 @@ static int finish_round(struct array_follower *f)
 
 	if (code == EXIT_OK && f->output.ordered)
 		code = array_output_check_retries(&f->output);
+	if (code == EXIT_OK && f->output.ordered)
+		early_output_run(&f->early_output, f->output.followed_position);
 	if (code == EXIT_OK && !has_output_left_behind(f))
 		element_rounds_mark_output_taken(&f->rounds);
 	if (code == EXIT_OK && f->download && !f->output.is_closed) {
@@ -342,6 +349,8 @@ static int take_all_output(struct array_follower *f)
 		ordered_output_drain(&f->ordered);
 	}
 	f->output.is_closed = f->ordered.printer.closed;
+	if (code == EXIT_OK && !*options->interrupted)
+		code = array_output_print_retried(&f->output);
 	if (*options->interrupted)
 		code = EXIT_INTERRUPTED;
 	array_reading_end(c, options, code == EXIT_OK && !f->output.is_closed);
@@ -370,12 +379,14 @@ static int follow_to_end(struct array_follower *f, struct follow_result *out)
 	struct follow_options parent = *f->output.options;
 	int code = follow_elements(f);
 
+	early_output_fini(&f->early_output);
 	element_rounds_leave(&f->rounds);
 	if (code != EXIT_OK || f->output.is_closed) {
 		*out = (struct follow_result){.stdout_closed = f->output.is_closed};
 		return code;
 	}
 	parent.wait_for_array = true;
+	parent.early_output = NULL;
 	code = follow_job(f->rounds.c, &parent, out);
 	out->output_cut = f->output.is_cut;
 	if (f->output.is_lost && out->state != JOB_CANCELLED) {
@@ -415,6 +426,8 @@ int follow_array(struct client *c, const struct follow_options *options, bool st
 	if (progress)
 		array.report_progress = array.report_waiting = false;
 	element_rounds_init(&f.rounds, c, options->job);
+	early_output_init(&f.early_output, &f.rounds);
+	array.early_output = &f.early_output;
 	ordered_output_init(&f.ordered, options->interrupted);
 	f.output = array_output_of(&f.rounds, &array, &f.ordered);
 	if (stages_files) {
@@ -426,6 +439,7 @@ int follow_array(struct client *c, const struct follow_options *options, bool st
 	if (stages_files)
 		early_download_fini(&download);
 	client_close(&f.head_client);
+	array_output_fini(&f.output);
 	ordered_output_fini(&f.ordered);
 	element_rounds_fini(&f.rounds);
 	live_progress_close(progress);

@@ -5,9 +5,11 @@
 
 #include "cli/base/fail.h"
 #include "cli/client/arguments.h"
+#include "cli/job/follow/early_output.h"
 #include "cli/job/follow/output_prefetch.h"
 #include "cli/job/follow/started_elements.h"
 #include "core/base/bytes_ops.h"
+#include "core/base/grow.h"
 #include "core/base/minmax.h"
 #include "core/base/must.h"
 
@@ -35,6 +37,11 @@ struct array_output array_output_of(struct element_rounds *rounds,
 				     .options = options,
 				     .ordered = ordered,
 				     .followed_position = NO_POSITION};
+}
+
+void array_output_fini(struct array_output *a)
+{
+	free(a->failed_attempts);
 }
 
 static uint32_t index_at(const struct array_output *a, uint32_t position)
@@ -82,6 +89,20 @@ static int follow_labelled(struct array_output *a, struct client *c, struct foll
 	return code;
 }
 
+static void note_attempt(struct array_output *a, uint32_t position,
+			 const struct follow_result *result)
+{
+	const bool has_succeeded = result->state == JOB_DONE || result->state == JOB_EXECUTED;
+	const uint32_t old_capacity = a->failed_capacity;
+
+	if (has_succeeded && position >= old_capacity)
+		return;
+	GROW(a->failed_attempts, a->failed_capacity, position + 1, 64);
+	memset(a->failed_attempts + old_capacity, 0,
+	       (a->failed_capacity - old_capacity) * sizeof(*a->failed_attempts));
+	a->failed_attempts[position] = has_succeeded ? 0 : result->attempt + 1;
+}
+
 /* An element for which there was no room is read again when its turn comes. */
 static int follow_in_turn(struct array_output *a, struct client *c, struct follow_options *options,
 			  uint32_t position)
@@ -98,9 +119,13 @@ static int follow_in_turn(struct array_output *a, struct client *c, struct follo
 	a->is_closed = a->ordered->printer.closed;
 	if (writer.has_failed)
 		note_refusal(a, position);
-	if (code == EXIT_OK && !writer.has_failed)
-		add_result(a, &result);
-	return code;
+	if (code != EXIT_OK || writer.has_failed)
+		return code;
+	add_result(a, &result);
+	note_attempt(a, position, &result);
+	if (options->early_output)
+		early_output_drop(options->early_output, options->job);
+	return EXIT_OK;
 }
 
 int array_output_follow(struct array_output *a, struct client *c, struct follow_options *options,
@@ -337,6 +362,55 @@ int array_output_check_retries(struct array_output *a)
 		}
 	}
 	return EXIT_OK;
+}
+
+static int print_again(struct array_output *a, const struct batch_element *element)
+{
+	struct follow_options options = *a->options;
+	struct follow_result result;
+
+	fail(EXIT_OK, "element %u was retried; its new output follows",
+	     index_at(a, element->position));
+	options.job = element->status.job;
+	options.report_progress = options.report_waiting = false;
+	const int code = follow_job(a->rounds->c, &options, &result);
+
+	a->is_closed = result.stdout_closed;
+	if (code == EXIT_OK)
+		add_result(a, &result);
+	return code;
+}
+
+static int print_retried_batch(struct array_output *a, const uint32_t *positions, uint32_t count)
+{
+	AUTO_BATCH batch;
+	int code = batch_open(&batch, a, positions, count);
+
+	for (uint32_t i = 0; i < count && code == EXIT_OK && !a->is_closed; i++) {
+		const struct batch_element *element = &batch.elements[i];
+
+		if (!is_forgotten(element) && has_ended(element) &&
+		    element->status.attempt >= a->failed_attempts[positions[i]])
+			code = print_again(a, element);
+	}
+	return code;
+}
+
+int array_output_print_retried(struct array_output *a)
+{
+	uint32_t positions[PREFETCH_BATCH_MAX];
+	int code = EXIT_OK;
+
+	for (uint32_t next = 0; next < a->failed_capacity && code == EXIT_OK && !a->is_closed;) {
+		uint32_t count = 0;
+
+		for (; next < a->failed_capacity && count < PREFETCH_BATCH_MAX; next++)
+			if (a->failed_attempts[next] > 0)
+				positions[count++] = next;
+		if (count > 0)
+			code = print_retried_batch(a, positions, count);
+	}
+	return code;
 }
 
 /* --- In index order --- */

@@ -18,12 +18,16 @@ struct array_output {
 	uint32_t incomplete_count; /* of elements */
 	bool is_lost, is_cut;      /* as in struct follow_result */
 	bool is_closed;
+	/* By position: one more than the attempt whose output was taken, if that did not succeed; or 0. */
+	uint32_t *failed_attempts;
+	uint32_t failed_capacity;
 	uint32_t refused_end; /* there was room for every element from this position on */
 };
 
 struct array_output array_output_of(struct element_rounds *rounds,
 				    const struct follow_options *options,
 				    struct ordered_output *ordered);
+void array_output_fini(struct array_output *a);
 
 /* Finds which of these elements have ended or left the history, and marks them in the rounds. With
  * `ordered`, it also takes their output, if there is room. */
@@ -32,6 +36,9 @@ MUST_USE int array_output_take_ended(struct array_output *a, const uint32_t *pos
 /* For the unsuccessful elements in `ordered` whose turn has come, or for all once the array has ended:
  * drops the output of those that have been retried since, so that it is read again. */
 MUST_USE int array_output_check_retries(struct array_output *a);
+/* Once everything in `ordered` has been printed: prints the new output of the elements that were retried
+ * after their turn. */
+MUST_USE int array_output_print_retried(struct array_output *a);
 /* Follows one element with this client. Returns EXIT_ERROR if the director does not show it. */
 MUST_USE int array_output_follow(struct array_output *a, struct client *c,
 				 struct follow_options *options, uint32_t position);

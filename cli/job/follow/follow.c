@@ -12,6 +12,7 @@
 #include "cli/base/retry.h"
 #include "cli/client/arguments.h"
 #include "cli/client/failover.h"
+#include "cli/job/follow/early_output.h"
 #include "cli/job/follow/printer.h"
 #include "cli/job/follow/progress.h"
 #include "core/base/bytes_ops.h"
@@ -54,6 +55,8 @@ struct follower {
 	enum output_refusal refusal; /* of the selection */
 	bool reader_ended;
 	struct pending_request requests[REQUESTS_MAX];
+	struct job_output_request release; /* of the hold that the last attempt has left, if any */
+	bool has_release;
 	struct output_position announced; /* the last attempt that began */
 	struct printer printer;
 	uint64_t tail_bytes; /* how far before the end reading started */
@@ -136,7 +139,7 @@ static void on_gap(void *context, uint32_t stream, uint64_t bytes)
 	f->output_cut = true;
 	snprintf(notice, sizeof(notice), "%llu %s of %s cut out here",
 		 (unsigned long long)(bytes >> shift), unit, stream_name(stream));
-	printer_gap(&f->printer, notice);
+	printer_gap(&f->printer, stream, notice);
 }
 
 static void on_loss(void *context, const struct output_loss *loss)
@@ -155,7 +158,20 @@ static void on_loss(void *context, const struct output_loss *loss)
 		snprintf(notice, sizeof(notice), "%llu bytes of %s unavailable: %.*s",
 			 (unsigned long long)loss->bytes, stream_name(loss->stream),
 			 BYTES_ARG(loss->reason));
-	printer_gap(&f->printer, notice);
+	printer_gap(&f->printer, loss->stream, notice);
+}
+
+static void print_early_output(struct follower *f)
+{
+	if (!f->options->early_output)
+		return;
+	const struct output_copy *copy =
+		early_output_hand_over(f->options->early_output, f->reader.merge.attempt);
+
+	if (!copy)
+		return;
+	output_copy_replay(copy, &f->reader.sink.merge, &f->printer.closed);
+	job_output_skip(&f->reader, copy->offset);
 }
 
 /* --tail has reached the end: print the last lines, or read again from further back if too few were
@@ -205,6 +221,15 @@ static uint32_t poll_ms(const struct follower *f)
 									  : FOLLOW_POLL_MS;
 }
 
+/* A hold on the same worker moves on with the next request. */
+static void release_earlier_worker(struct follower *f)
+{
+	if (f->has_release && !id_equal(f->release.node, f->reader.worker))
+		(void)client_send(f->client, f->release.method, f->release.node,
+				  ARGUMENTS(job_output_encode, &f->reader, &f->release));
+	f->has_release = false;
+}
+
 /* Carry out the reader's actions until it has to wait. */
 static void drive_reader(struct follower *f)
 {
@@ -231,9 +256,12 @@ static void drive_reader(struct follower *f)
 			retry_pause(RETRY_REQUEST);
 			break;
 		case OUTPUT_ATTEMPT_BEGAN:
+			release_earlier_worker(f);
 			announce_attempt(f);
+			print_early_output(f);
 			break;
 		case OUTPUT_ATTEMPT_ENDED:
+			f->has_release = job_output_release(&f->reader, &f->release);
 			if (f->printer.buffering)
 				finish_tail(f);
 			break;
@@ -612,6 +640,7 @@ static int run_followers(struct follower *all, uint32_t count, struct follow_res
 		.state = all->status.archived_unsuccessful ? JOB_FAILED : all->status.state,
 		.code = all->status.exit_code,
 		.signal = all->status.signal,
+		.attempt = all->status.attempt,
 		.may_lack_input = job_status_may_lack_input(&all->status),
 		.is_array = all->status.is_array};
 	if (all->has_status)

@@ -14,6 +14,8 @@
 /* How long a node may hold a request for a status or for output. */
 #define FOLLOW_POLL_MS 20000u
 
+struct early_output;
+
 struct follow_options {
 	struct id job;
 	bool until_end;       /* if false, print the existing output and return */
@@ -33,6 +35,7 @@ struct follow_options {
 	bool tail;                 /* start with the last tail_lines lines */
 	uint64_t tail_lines;
 	uint64_t since_us;                  /* skip output before this wall-clock time */
+	struct early_output *early_output;  /* optional: has the beginning of some attempts */
 	volatile sig_atomic_t *interrupted; /* optional; set by a signal handler */
 };
 
@@ -45,6 +48,7 @@ struct follow_options {
 struct follow_result {
 	enum job_state state;
 	int32_t code, signal;
+	uint32_t attempt;
 	char reason[JOB_REASON_MAX]; /* empty if a single command ended by itself */
 	struct failure_text failure; /* empty unless the job has ended without success */
 	bool stdout_closed;          /* following stopped; the job may still be running */

@@ -13,6 +13,7 @@
 #include "cli/base/clock.h"
 #include "cli/base/fail.h"
 #include "cli/job/files/spare_room.h"
+#include "cli/job/files/temporary_file.h"
 #include "core/base/grow.h"
 #include "core/base/minmax.h"
 #include "core/base/must.h"
@@ -190,31 +191,6 @@ bool ordered_output_has_backlog(const struct ordered_output *o)
 
 /* --- The file --- */
 
-static int create_in(const char *directory)
-{
-	char path[PATH_MAX];
-
-	if (snprintf(path, sizeof(path), "%s/witan-output-XXXXXX", directory) >= (int)sizeof(path))
-		return -1;
-	const int fd = mkostemp(path, O_CLOEXEC);
-
-	if (fd >= 0)
-		(void)unlink(path);
-	return fd;
-}
-
-/* /tmp is often in memory. */
-static int create_file(void)
-{
-	const char *chosen = getenv("TMPDIR");
-
-	if (chosen && chosen[0])
-		return create_in(chosen);
-	const int fd = create_in("/var/tmp");
-
-	return fd >= 0 ? fd : create_in("/tmp");
-}
-
 /* The file takes at most half of the room that there would be without it. Its blocks include small
  * segments that have been printed, until all are. */
 bool ordered_output_has_room(struct ordered_output *o, uint64_t size)
@@ -222,7 +198,7 @@ bool ordered_output_has_room(struct ordered_output *o, uint64_t size)
 	struct stat st;
 
 	if (o->fd < 0)
-		o->fd = create_file();
+		o->fd = temporary_file_create();
 	if (o->fd < 0 || o->count - o->first >= SEGMENTS_MAX || fstat(o->fd, &st) != 0)
 		return false;
 	const uint64_t used = max_u64(o->held_size, (uint64_t)st.st_blocks * S_BLKSIZE);

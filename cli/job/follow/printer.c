@@ -14,7 +14,7 @@
 
 #define RECORD_HEADER_LEN   13u
 #define UNFINISHED_LINE_MAX (64u << 10)
-#define GAP_RECORD          STREAM_COUNT /* in place of a record's stream */
+#define GAP_RECORD          0x80u /* a flag in a record's stream */
 
 void printer_init(struct printer *p, bool timestamps, bool buffering)
 {
@@ -162,9 +162,9 @@ void printer_write(struct printer *p, uint32_t stream, uint64_t wall_us, struct 
 	p->ends_with_newline = data.data[data.len - 1] == '\n';
 }
 
-void printer_gap(struct printer *p, const char *notice)
+void printer_gap(struct printer *p, uint32_t stream, const char *notice)
 {
-	if (!p->buffering || !buffer_record(p, GAP_RECORD, 0, bytes_str(notice)))
+	if (!p->buffering || !buffer_record(p, GAP_RECORD | stream, 0, bytes_str(notice)))
 		write_gap(p, bytes_str(notice));
 }
 
@@ -188,24 +188,48 @@ static struct bytes skip_lines(struct bytes data, uint64_t *skip)
 	return data;
 }
 
+/* The notices of the gaps that began before the printed lines, and have not ended. */
+struct open_gaps {
+	struct bytes notices[STREAM_COUNT];
+};
+
+/* A gap's place in the order is where it begins. The other stream's data can lie within it. */
+static void flush_data(struct printer *p, uint32_t stream, uint64_t wall_us, struct bytes data,
+		       uint64_t *skip, struct open_gaps *gaps)
+{
+	if (*skip > 0)
+		gaps->notices[stream] = (struct bytes){0};
+	data = skip_lines(data, skip);
+	for (uint32_t i = 0; i < STREAM_COUNT && data.len > 0; i++) {
+		if (gaps->notices[i].len > 0)
+			write_gap(p, gaps->notices[i]);
+		gaps->notices[i] = (struct bytes){0};
+	}
+	write_data(p, stream, wall_us, data);
+}
+
 void printer_flush_tail(struct printer *p, uint64_t lines)
 {
 	uint64_t total = p->newlines + (p->buffer.len > 0 && !p->ends_with_newline);
 	uint64_t skip = total > lines ? total - lines : 0;
 	struct bytes records = buffer_bytes(&p->buffer);
+	struct open_gaps gaps = {0};
 
 	must(p->buffering);
 	p->buffering = false;
 	while (records.len >= RECORD_HEADER_LEN) {
-		uint32_t stream = records.data[0];
+		const bool is_gap = records.data[0] & GAP_RECORD;
+		uint32_t stream = records.data[0] & ~GAP_RECORD;
 		uint64_t wall_us = get_u64(records.data + 1);
 		uint32_t len = get_u32(records.data + 9);
 		const struct bytes data = bytes_of(records.data + RECORD_HEADER_LEN, len);
 
-		if (stream != GAP_RECORD)
-			write_data(p, stream, wall_us, skip_lines(data, &skip));
+		if (!is_gap)
+			flush_data(p, stream, wall_us, data, &skip, &gaps);
 		else if (skip == 0)
 			write_gap(p, data);
+		else if (stream < STREAM_COUNT)
+			gaps.notices[stream] = data;
 		records = bytes_of(records.data + RECORD_HEADER_LEN + len,
 				   records.len - RECORD_HEADER_LEN - len);
 	}

@@ -32,9 +32,9 @@ struct printer {
 void printer_init(struct printer *p, bool timestamps, bool buffering);
 void printer_fini(struct printer *p);
 void printer_write(struct printer *p, uint32_t stream, uint64_t wall_us, struct bytes data);
-/* Say on stderr, in sequence with the output, that a part is missing. --tail leaves out a notice that
- * precedes its lines. */
-void printer_gap(struct printer *p, const char *notice);
+/* Say on stderr, in sequence with the output, that a part of `stream` is missing, or of both if that is
+ * STREAM_COUNT. --tail leaves out the notice if the stream has gone on before its lines begin. */
+void printer_gap(struct printer *p, uint32_t stream, const char *notice);
 /* The number of buffered lines whose beginning is known to be in the buffer. */
 uint64_t printer_buffered_lines(const struct printer *p);
 /* Print the last `lines` lines of the buffer and stop buffering. */

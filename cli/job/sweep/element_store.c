@@ -113,6 +113,7 @@ static struct follow_options output_options(const struct element_store *store,
 				       .quiet = true,
 				       .step = "",
 				       .label_ranks = store->label_ranks,
+				       .early_output = store->early_output,
 				       .interrupted = store->downloads.c->interrupted};
 }
 
@@ -313,6 +314,7 @@ int element_store_copy(struct element_store *store, struct element_copy *batch, 
 	for (struct element_copy *copy = batch; copy < batch + count; copy++)
 		copy->download = (struct element_download){
 			.job = job_detail_id(copy->detail, JOB_COLUMN_ID),
+			.index = copy->entry->index,
 			.directory = path,
 			.has_succeeded = number_of(copy, JOB_COLUMN_SUCCEEDED)};
 	struct prefetch *prefetch = prefetch_open(c);

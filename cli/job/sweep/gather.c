@@ -15,6 +15,7 @@
 #include "cli/base/shell_word.h"
 #include "cli/client/arguments.h"
 #include "cli/job/follow/array_follow.h"
+#include "cli/job/follow/early_output.h"
 #include "cli/job/follow/element_rounds.h"
 #include "cli/job/follow/live_progress.h"
 #include "cli/job/sweep/element_store.h"
@@ -36,6 +37,7 @@ struct element {
 	struct result_lines lines;  /* unless the entry borrows them from the directory */
 	struct buffer contents;     /* likewise */
 	enum results_gap gap;
+	uint32_t attempt, printed_attempt; /* the first is that of its row */
 	bool has_succeeded, is_cancelled;
 	bool is_stale; /* it has been seen waiting or running since its entry was made */
 	bool needs_confirmation;
@@ -45,6 +47,7 @@ struct gatherer {
 	struct client *c;
 	struct job_elements job;
 	struct element_rounds rounds;
+	struct early_output early_output;
 	struct gather_output *output; /* may be NULL */
 	bool is_catching_up;
 	struct shared_files shared_files; /* of the job, with its reruns */
@@ -240,6 +243,7 @@ static void write_row(struct gatherer *g, const struct job_detail *detail, struc
 		job_detail_cell(detail, JOB_COLUMN_SUCCEEDED).number;
 	entry->values = results_values_hash(inputs.values, inputs.count);
 	entry->is_forgotten = false;
+	element->attempt = (uint32_t)attempt_of(detail);
 	results_table_row(&detail->table, entry, &inputs, element->gap, &element->lines);
 	entry->line = buffer_bytes(&element->lines.csv);
 	entry->exact_line = buffer_bytes(&element->lines.json);
@@ -398,6 +402,8 @@ static int visit_batch(struct gatherer *g, struct batch *batch)
 		record_origin(g, copies[i].detail, &copied[i]->entry);
 		write_row(g, copies[i].detail, copied[i]);
 		mark_ended(g, copied[i]);
+		if (copied[i]->gap != GAP_UNREACHABLE)
+			early_output_drop(&g->early_output, copies[i].download.job);
 	}
 	return code;
 }
@@ -444,7 +450,7 @@ static int print_output(struct gatherer *g, uint32_t end)
 	int code = EXIT_OK;
 
 	for (; g->output && code == EXIT_OK && g->printed_count < end; g->printed_count++) {
-		const struct element *element = &g->elements[g->printed_count];
+		struct element *element = &g->elements[g->printed_count];
 
 		if (!was_found_ended(g, element) ||
 		    (element->gap == GAP_UNREACHABLE && !g->is_last_round))
@@ -452,6 +458,24 @@ static int print_output(struct gatherer *g, uint32_t end)
 		code = print_others_up_to(&g->store, element->entry.index, g->output);
 		if (code == EXIT_OK)
 			code = print_entry(&g->store, &element->entry, g->output);
+		element->printed_attempt = element->attempt;
+	}
+	return code;
+}
+
+static int print_retried(struct gatherer *g)
+{
+	int code = EXIT_OK;
+
+	for (uint32_t i = 0; i < g->printed_count && code == EXIT_OK; i++) {
+		const struct element *element = &g->elements[i];
+
+		if (element->attempt <= element->printed_attempt ||
+		    element->entry.stored_attempt != element->attempt)
+			continue;
+		fail(EXIT_OK, "element %u was retried; its new output follows",
+		     element->entry.index);
+		code = print_entry(&g->store, &element->entry, g->output);
 	}
 	return code;
 }
@@ -548,6 +572,7 @@ static int follow_to_end(struct gatherer *g)
 			code = run_round(g);
 		if (code != EXIT_OK)
 			break;
+		early_output_run(&g->early_output, UINT32_MAX);
 		element_rounds_mark_output_taken(rounds);
 		if (!g->needs_save && !g->has_saved_unconfirmed)
 			element_rounds_mark_handled(rounds);
@@ -584,6 +609,8 @@ static int gather_elements(struct gatherer *g, struct results_release_request *c
 	const char *const jobs[] = {id.s};
 	const bool shows_progress = g->output ? g->output->shows_progress : !g->is_catching_up;
 	struct live_progress *progress = shows_progress ? live_progress_open(g->c, jobs, 1) : NULL;
+
+	early_output_init(&g->early_output, &g->rounds);
 	int code = follow_to_end(g);
 
 	if (code == EXIT_OK) {
@@ -592,6 +619,9 @@ static int gather_elements(struct gatherer *g, struct results_release_request *c
 	}
 	if (code == EXIT_OK && g->output)
 		code = print_others_up_to(&g->store, UINT32_MAX, g->output);
+	if (code == EXIT_OK)
+		code = print_retried(g);
+	early_output_fini(&g->early_output);
 	live_progress_close(progress);
 	return code;
 }
@@ -618,7 +648,8 @@ static int finish(struct gatherer *g, const struct results_release_request *conf
 		code = confirm_elements(g);
 	if (g->output)
 		g->output->is_finished = settled == gaps.total;
-	else if (settled == gaps.total && g->input_names.columns.count > 0)
+	else if (settled == gaps.total &&
+		 (g->input_names.columns.count > 0 || job_array_count(&g->job.range) > HISTORY_MAX))
 		array_reading_finish(g->c, g->job.job);
 	if (g->is_catching_up)
 		return code;
@@ -710,6 +741,7 @@ int gather_results(const struct command_line *line, struct client *c, const char
 			     .header_line = BUFFER_INIT(SIZE_MAX)};
 
 	g.store = (struct element_store){.directory = g.directory,
+					 .early_output = &g.early_output,
 					 .label_ranks = g.output && g.output->label_ranks,
 					 .skips_stdout = g.output && g.output->skips_stdout};
 	element_names_init(&g.names);

@@ -87,6 +87,5 @@ int results_gaps_report(const struct results_gaps *gaps, struct id job, const ch
 			    gaps->lacking_path, gaps->total,
 			    gaps->lacking_path == 1 ? "index" : "first index",
 			    gaps->first_lacking_index);
-	/* Cut output is all that the cluster has, so it only gets a warning. */
-	return gaps->counts[GAP_NONE] + gaps->counts[GAP_CUT] == gaps->total ? EXIT_OK : EXIT_ERROR;
+	return gaps->counts[GAP_NONE] == gaps->total ? EXIT_OK : EXIT_ERROR;
 }
