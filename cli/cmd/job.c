@@ -448,8 +448,8 @@ static const struct command subcommands[] = {
 			"all elements are merged, unless you use --results, which "
 			"also waits for the job, and stores each element when it ends. After a "
 			"complete download by the job's owner, the cluster need not keep "
-			"them. If the job's files could not be "
-			"packed, its owner can fetch any PATH from its directory.",
+			"them. If the job has left its directory on its worker, its owner can "
+			"fetch any PATH from there.",
 		.arguments =
 			{JOB_ARGUMENT(VALUE_JOB),
 			 {.name = "PATH",

@@ -36,7 +36,7 @@ static bool enter(const char *path, struct kept_directory *out)
 }
 
 /* Leaves ENOENT only if it has none of the possible names. */
-static bool enter_any(char *attempt, struct kept_directory *out)
+static bool enter_private(char *attempt, struct kept_directory *out)
 {
 	char path[PATH_MAX];
 
@@ -48,6 +48,20 @@ static bool enter_any(char *attempt, struct kept_directory *out)
 	for (char *c = attempt; (c = strchr(c, '.'));)
 		*c = '_';
 	snprintf(path, sizeof(path), "../" LAUNCHER_UNPACKED_PREFIX "%s", attempt);
+	return enter(path, out);
+}
+
+/* An isolated job's is inside a guard, which belongs to the node (sched/spawn/job_dirs.h). */
+static bool enter_shared(const char *name, struct kept_directory *out)
+{
+	char path[PATH_MAX];
+	struct stat st;
+
+	snprintf(path, sizeof(path), "../../%s", name);
+	if (lstat(path, &st) != 0)
+		snprintf(path, sizeof(path), "../%s", name); /* the launcher's */
+	else if (st.st_uid != geteuid())
+		snprintf(path, sizeof(path), "../../%s/work", name);
 	return enter(path, out);
 }
 
@@ -64,7 +78,9 @@ bool kept_directory_enter(const char *source, struct kept_directory *out)
 	if (!bytes_to_string(bytes_of(source, len), attempt, sizeof(attempt)) ||
 	    !is_attempt_name(attempt))
 		return report(SOURCE_VARIABLE " is malformed");
-	if (!enter_any(attempt, out))
+	const bool is_shared = strchr(attempt, '.') == strrchr(attempt, '.');
+
+	if (is_shared ? !enter_shared(attempt, out) : !enter_private(attempt, out))
 		return errno == ENOENT ? report_gone()
 				       : report_errno("enter the job's directory", "");
 	if (strcmp(source + len, SOURCE_OVERLAY_SUFFIX) == 0)

@@ -1,4 +1,4 @@
-/* The private workdir of an attempt that has ended, as a packing job finds it. That has only its owner's
+/* The workdir of a job that has ended, as a packing job finds it. That has only its owner's
  * user, so the file system decides what it can read. Failures are reported. */
 #pragma once
 

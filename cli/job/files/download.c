@@ -66,6 +66,7 @@ struct downloader {
 	bool lacks_files;             /* a loss has been found that fails the download */
 	bool may_lack_versions;       /* of files that several archives have */
 	struct results_release_request confirmation; /* its receipt is 0 if none is possible */
+	bool has_missed_output;                      /* the job or an element has failed for that */
 	bool is_packing_job;
 	bool stops_if_unpacked;
 	enum job_directory
@@ -411,6 +412,7 @@ static int copy_source(struct downloader *d, const struct results_page *page, ui
 
 	results_reader_init(&reader, &page->sources[i], d->has_archives);
 	d->origin = results_page_origin(page, i);
+	d->has_missed_output |= reader.source.job_end_reason == END_REASON_MISSING_OUTPUT;
 	d->is_failed = d->is_packing_job || reader.source.job_has_failed ||
 		       has_failed_source(page, reader.source.attempt.job);
 	const int code = copy_archive(d, &reader);
@@ -636,6 +638,8 @@ static void mention_directory(const struct downloader *d)
 	char job[JOB_REF_LEN + 1];
 
 	if (d->kept_directory == DIRECTORY_NONE || must_pack_first(d))
+		return;
+	if (!d->has_missed_output && !d->lacks_files && d->missing == 0)
 		return;
 	snprintf(job, sizeof(job), "%.8s", d->confirmation.prefix);
 	if (d->is_array)

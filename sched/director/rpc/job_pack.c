@@ -22,7 +22,8 @@
 #define PACK_COMMAND "witan-pack-directory"
 
 #define ERROR_NO_DIRECTORY                                                                         \
-	"the job has left no directory; only one whose files could not be packed does"
+	"the job has left no directory; one stays if its files could not be packed, or if it has " \
+	"several steps and has failed"
 
 /* What a packing job's spec borrows from. */
 struct spec_storage {
@@ -37,8 +38,13 @@ static void encode_lists(const struct job *job, const struct result_source *sour
 	char variable[sizeof(SOURCE_VARIABLE SOURCE_OVERLAY_SUFFIX) + ID_TEXT_LEN + 32];
 
 	snprintf(constraint, sizeof(constraint), "node=%s", id_text(source->worker).s);
-	snprintf(variable, sizeof(variable), SOURCE_VARIABLE "=%s.%u.%u%s", id_text(attempt.job).s,
-		 attempt.step, attempt.number, job->spec.overlay ? SOURCE_OVERLAY_SUFFIX : "");
+	if (attempt.step == STEP_OF_SHARED_WORKDIR)
+		snprintf(variable, sizeof(variable), SOURCE_VARIABLE "=%s.%u",
+			 id_text(attempt.job).s, attempt.number);
+	else
+		snprintf(variable, sizeof(variable), SOURCE_VARIABLE "=%s.%u.%u%s",
+			 id_text(attempt.job).s, attempt.step, attempt.number,
+			 job->spec.overlay ? SOURCE_OVERLAY_SUFFIX : "");
 	must_ok(string_array_encode((const char *[]){PACK_COMMAND}, 1, &storage->command));
 	must_ok(string_array_encode((const char *[]){variable}, 1, &storage->env));
 	/* Another worker could take the id as its name, so the certified constraints still apply. */

@@ -21,8 +21,9 @@
 #define DEFAULT_KILL_AFTER_MS 10000u
 /* From the director: names the skipped steps of the job's inputs. */
 #define SKIPPED_STEPS_VARIABLE "WITAN_INPUTS_SKIPPED"
-/* From the director, for a packing job: JOB.STEP.NUMBER of the attempt whose directory it packs in place
- * of running a command, and SOURCE_OVERLAY_SUFFIX if that had an overlay. This grants no access. */
+/* From the director, for a packing job: the directory that it packs in place of running a command. That
+ * is JOB.RUN if steps have shared it. Otherwise it is JOB.STEP.NUMBER, and SOURCE_OVERLAY_SUFFIX for an
+ * overlay. This grants no access. */
 #define SOURCE_VARIABLE       "WITAN_FILES_SOURCE"
 #define SOURCE_OVERLAY_SUFFIX " overlay"
 /* From the CLI: the content of a cached overlay has to be compared with the upload. */

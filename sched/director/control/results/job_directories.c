@@ -22,10 +22,19 @@ static enum job_directory find_unpacked(const struct job *job, struct result_sou
 	return DIRECTORY_KEPT;
 }
 
+/* It stays for `job retry`, until the job is archived or cancelled. */
+static bool has_shared_workdir(const struct job *job)
+{
+	if (job->state != JOB_FAILED && job->state != JOB_ABORTED)
+		return false;
+	return job->spec.directory[0] == '\0' && job->workdir_attempt != 0 &&
+	       job_workdir_exists(job);
+}
+
 enum job_directory job_directories_find(const struct director *d, const struct job *job,
 					struct result_source *out)
 {
-	if (unpacked_files_count(&job->results.unpacked) == 0)
+	if (unpacked_files_count(&job->results.unpacked) == 0 && !has_shared_workdir(job))
 		return DIRECTORY_NONE;
 	const struct job_entry *entry = job_index_find(&d->jobs, job->id);
 
@@ -34,5 +43,11 @@ enum job_directory job_directories_find(const struct director *d, const struct j
 	if (!entry || !entry->ended || results_fate(d, entry) == RESULTS_DELETED)
 		return DIRECTORY_NONE;
 	*out = (struct result_source){.attempt = {job->id, 0, job->attempt}, .worker = job->worker};
-	return file_is_needed(d, entry, FILE_UNPACKED) ? find_unpacked(job, out) : DIRECTORY_NONE;
+	if (file_is_needed(d, entry, FILE_UNPACKED))
+		return find_unpacked(job, out);
+	if (!has_shared_workdir(job))
+		return DIRECTORY_NONE;
+	out->attempt = (struct attempt){job->id, STEP_OF_SHARED_WORKDIR, job->workdir_attempt};
+	out->worker = job->workdir_worker;
+	return DIRECTORY_KEPT;
 }
