@@ -41,7 +41,7 @@ static_assert(METRIC_STATE_FAULT - METRIC_STATE_EMPTY == ROLE_FAULT - ROLE_EMPTY
 static void collect_role(const struct node *n, struct metrics *metrics)
 {
 	for (enum role_state state = ROLE_EMPTY; state < ROLE_STATE_COUNT; state++)
-		metrics_set(metrics, (enum metric)(METRIC_STATE_EMPTY + state),
+		metrics_set(metrics, (enum metric)(METRIC_STATE_EMPTY + (unsigned)state),
 			    n->lifecycle.role.state == state);
 }
 

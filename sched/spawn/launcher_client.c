@@ -29,8 +29,8 @@
 /* Above the descriptors that a new child of the keeper copies (exec_child.c). */
 #define CONNECTION_FD_MIN 256
 
-static_assert(LAUNCHER_FD_CGROUP + CONTROLLER_COUNT < LAUNCHER_FD_HELPER &&
-		      LAUNCHER_FD_HELPER + HELPER_FD_COUNT <= LAUNCHER_FD_COUNT,
+static_assert(LAUNCHER_FD_CGROUP + (int)CONTROLLER_COUNT < LAUNCHER_FD_HELPER &&
+		      LAUNCHER_FD_HELPER + (int)HELPER_FD_COUNT <= LAUNCHER_FD_COUNT,
 	      "every descriptor of a launch needs a number");
 
 struct launcher_client {

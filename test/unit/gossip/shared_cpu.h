@@ -49,8 +49,10 @@ static inline void queue_push(struct event_queue *queue, struct parcel parcel)
 		queue->first = queue->end = 0;
 	if (queue->end == queue->capacity) {
 		queue->capacity = 2 * queue->capacity + 16;
-		queue->parcels = realloc(queue->parcels, queue->capacity * sizeof(parcel));
-		assert_non_null(queue->parcels);
+		void *grown = realloc(queue->parcels, queue->capacity * sizeof(parcel));
+
+		assert_non_null(grown);
+		queue->parcels = grown;
 	}
 	queue->parcels[queue->end++] = parcel;
 }

@@ -100,8 +100,10 @@ static inline void parcel_put(struct world *w, struct parcel p)
 {
 	if (w->parcels == w->room) {
 		w->room = w->room == 0 ? 64 : 2 * w->room;
-		w->heap = realloc(w->heap, w->room * sizeof(*w->heap));
-		assert_non_null(w->heap);
+		void *grown = realloc(w->heap, w->room * sizeof(*w->heap));
+
+		assert_non_null(grown);
+		w->heap = grown;
 	}
 	p.order = w->order++;
 	uint32_t i = w->parcels++;

@@ -673,9 +673,9 @@ static struct world *world_open(uint32_t jobs_max)
 	w->wall_us = WALL;
 	w->history_max = 20;
 	w->level = SCHEMA_OLDEST;
-	for (uint8_t i = 0; i < DIRECTORS; i++)
+	for (uint8_t i = 0; i < (uint8_t)DIRECTORS; i++)
 		w->director[i] = world_director(w, i, jobs_max);
-	for (uint8_t i = 0; i < WORKERS; i++)
+	for (uint8_t i = 0; i < (uint8_t)WORKERS; i++)
 		w->worker[i] = (struct fake){.id = world_id((uint8_t)(0x10 + i)),
 					     .boot = 1,
 					     .machine_boot = {i},
