@@ -113,6 +113,8 @@ class Need(unittest.TestCase):
         self.program("cc", "echo 'cc (Debian 12.2.0-14+deb12u1) 12.2.0'")
         self.program("cmake", "echo cmake version 4.3.9")
         self.assertRegex(self.need("build", code=69), r"missing: cc>=16 cmake>=4.4 .*installation.md")
+        self.program("clang", "echo Debian clang version 18.1.8")
+        self.assertIn("missing: cc>=16", self.need("build", code=69, CC="clang"))
         self.program("new-cc", "echo 'gcc (GCC) 16.1.1 20260501 (Red Hat 16.1.1-1)'")
         self.program("cmake", "echo cmake version 4.10.0")
         self.assertEqual(self.need("build", CC="new-cc"), "")
