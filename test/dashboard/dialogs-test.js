@@ -276,6 +276,16 @@ await test('output resumes after a password is reset', async () => {
   await until('the whole output', async () => await page.locator('.output').textContent() === 'one\ntwo\nthree\n');
 }, /401/);
 
+await test('a download of cut output saves what remains, and says so', async () => {
+  await ui.visit(`/jobs/${await reach(await submit('cut', 'seq 100000', '--max-output', '64K'), 'done')}`);
+  await ui.see('100000', '.output');
+  const [download] = await Promise.all([page.waitForEvent('download'), ui.click('Download')]);
+  const text = Buffer.concat(await (await download.createReadStream()).toArray()).toString();
+  assert.match(download.suggestedFilename(), /\.incomplete\.log$/);
+  assert.match(text, /^1\n2\n[\d\n]+witan: … .* of stdout missing: .*\n[\d\n]+\n100000\n$/);
+  await ui.see('The saved file has what remains', '.toasts');
+}, /net::ERR_/);
+
 await test('a download from a worker that is down says so', async () => {
   // Short output would be in the job's record.
   await ui.visit(`/jobs/${await reach(await submit('long', 'seq 5000'), 'done')}`);
@@ -284,6 +294,7 @@ await test('a download from a worker that is down says so', async () => {
   await ui.click('Download');
   await ui.see('Waiting for the worker…');
   await picture('download-waits');
+  await page.waitForEvent('download', { timeout: 120_000 });
   await ui.see('Cannot download the whole output', '.toasts');
   await picture('download-fails');
 }, /net::ERR_/);

@@ -1,9 +1,9 @@
 // The live output of a job. It follows the end unless the reader has scrolled up or selected text.
-import { apiUrl, getBytes, saveBlob } from '../lib/api.js';
+import { apiUrl, getBytes, readEvents, saveBlob } from '../lib/api.js';
 import { h, hasSelection } from '../lib/dom.js';
-import { capitalize, shortId } from '../lib/format.js';
+import { capitalize } from '../lib/format.js';
 import { ENDED } from '../lib/job.js';
-import { OutputStream } from '../lib/output-stream.js';
+import { describeGap, OutputStream } from '../lib/output-stream.js';
 import { redraw, retain } from '../lib/render.js';
 import { currentRoute } from '../lib/router.js';
 import { mayManage } from '../lib/session.js';
@@ -13,6 +13,7 @@ import { choiceFilter } from './filters.js';
 import { card, emptyState } from './layout.js';
 import { badge } from './status.js';
 /** @import { JobDetail, Step } from '../lib/cluster.js' */
+/** @import { Query } from '../lib/router.js' */
 /** @import { View } from '../lib/dom.js' */
 /** @typedef {{following: boolean, top: number, chunks: OutputStream['chunks'], truncated: boolean}} Scroll */
 
@@ -87,15 +88,39 @@ function sourceFilters(job, steps) {
 }
 
 /**
- * If a part is unavailable, the transfer breaks off after the rest. Only the page can then say why.
- * @type {(job: JobDetail, url: string) => Promise<void>}
+ * What remains of the output, with a line in place of each gap.
+ * @type {(id: string, query: Query) => Promise<{content: Blob, reason: string}>}
  */
-async function downloadOutput({ id }, url) {
-  const content = await getBytes(url).catch((error) => {
-    throw error.status !== 0 ? error : new Error('Cannot download the whole output: a part of it was cut or lost, ' +
-      `or a node does not respond. “witan logs ${shortId(id)}” gives the reason, and prints what remains.`);
+async function readRemainder(id, query) {
+  const url = apiUrl(['jobs', id, 'output', 'stream'], { ...query, follow: 'false' });
+  const parts = [];
+  let reason = '';
+  for await (const { name, data } of readEvents(url, new AbortController().signal)) {
+    if (name === 'output') {
+      parts.push(data.base64 ? Uint8Array.from(atob(data.base64), (byte) => byte.charCodeAt(0)) : data.text);
+    } else if (name === 'gap') {
+      parts.push(`\nwitan: … ${describeGap(data)} …\n`);
+      reason ||= data.reason;
+    } else if (name === 'failure') {
+      throw new Error(data.error.message);
+    } else if (name === 'end') {
+      return { content: new Blob(parts), reason };
+    }
+  }
+  throw new Error('The response was incomplete');
+}
+
+/**
+ * If a part is missing, the plain transfer breaks off, and the browser drops what it had.
+ * @type {(job: JobDetail, url: string, query: Query) => Promise<void>}
+ */
+async function downloadOutput({ id }, url, query) {
+  const { content, reason } = await getBytes(url).then((whole) => ({ content: whole, reason: '' }), (error) => {
+    if (error.status !== 0) throw error;
+    return readRemainder(id, query);
   });
-  saveBlob(content, `${id}.log`);
+  saveBlob(content, reason ? `${id}.incomplete.log` : `${id}.log`);
+  if (reason) throw new Error(`Cannot download the whole output: ${reason}. The saved file has what remains.`);
 }
 
 /** @type {(job: JobDetail, steps: Step[]) => View} */
@@ -126,7 +151,7 @@ export function jobOutput(job, steps) {
     }),
     output.error && button('Reload', () => { seen.round++; redraw(); }),
     sourceFilters(job, steps),
-    downloadButton('Download', url, () => downloadOutput(job, url)),
+    downloadButton('Download', url, () => downloadOutput(job, url, { stream, step, attempt })),
   ];
   return card({ title, tools },
     output.error && h('p', { class: 'stale-note bad' }, capitalize(output.error)),

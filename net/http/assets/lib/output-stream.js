@@ -14,6 +14,10 @@ const CHUNK_LENGTH = 1024;
 const REDRAW_MS = 100;
 const RETRY_MS = 2000;
 
+/** @type {(gap: {stream: string | null, bytes: number | null, reason: string}) => string} */
+export const describeGap = ({ stream, bytes, reason }) =>
+  `${bytes ? `${size(bytes)} of ${stream}` : 'Output'} missing: ${reason}`;
+
 export class OutputStream {
   /** @type {{key: number, kind: string, text: string, lines: number}[]} The kind is stdout, stderr or note. */
   chunks = [];
@@ -108,9 +112,9 @@ export class OutputStream {
   }
 
   /** @param {{stream: string | null, bytes: number | null, reason: string}} gap */
-  #gap({ stream, bytes, reason }) {
-    this.#append('note', `${bytes ? `${size(bytes)} of ${stream}` : 'Output'} missing: ${reason}`);
-    if (stream) this.#decoders.set(stream, new TerminalDecoder());
+  #gap(gap) {
+    this.#append('note', describeGap(gap));
+    if (gap.stream) this.#decoders.set(gap.stream, new TerminalDecoder());
   }
 
   /** @param {{stream: string, offset: number, text: string}} output */
