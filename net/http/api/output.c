@@ -15,6 +15,8 @@
 
 /* A connection that stalls is closed sooner. The rest is for the client to resume. */
 #define OUTPUT_HOLD_S 300u
+/* What remains of the hold for a client that has left a stream of events, and may resume it. */
+#define RESUME_HOLD_S 30u
 
 struct reader {
 	struct api_call *call;
@@ -30,6 +32,7 @@ struct reader {
 	struct output_writer writer;
 
 	bool long_polling;
+	bool has_read_all;
 	uint32_t backoff_ms;
 	bool refused;    /* the response could not begin, and the call has ended */
 	bool incomplete; /* some output was cut or is unavailable */
@@ -159,6 +162,7 @@ static void finish(struct reader *r)
 {
 	const bool has_events = r->call->operation->events != NULL;
 
+	r->has_read_all = true;
 	if (r->incomplete && !r->call->streaming) {
 		api_fail(r->call, r->failure_status, NULL, "%s", r->failure);
 		return;
@@ -275,6 +279,21 @@ static void advance(struct exchange *x)
 		continue;
 }
 
+static void release_hold(struct exchange *x)
+{
+	const struct api_call *call = x->state;
+	const struct reader *r = call->state;
+	AUTO_BUFFER arguments = BUFFER_INIT(FRAME_MAX);
+	struct job_output_request request;
+
+	if (!(r->has_read_all || x->client_has_left) || !job_output_release(&r->output, &request))
+		return;
+	if (call->operation->events && !r->has_read_all)
+		request.read.hold.duration_s = RESUME_HOLD_S;
+	if (job_output_encode(&r->output, &request, &arguments) == OK)
+		exchange_notify(x, request.method, request.node, buffer_bytes(&arguments));
+}
+
 /* --- starting --- */
 
 static bool start_output(struct reader *r)
@@ -296,6 +315,7 @@ static bool start_output(struct reader *r)
 	case OUTPUT_ACCEPTED:
 		break;
 	}
+	r->call->x->on_end = release_hold;
 	return true;
 }
 

@@ -99,6 +99,13 @@ void exchange_rpc(struct exchange *x, enum rpc_method method, struct id node,
 	x->ops->rpc(x, &request, tag, done);
 }
 
+void exchange_notify(struct exchange *x, enum rpc_method method, struct id node,
+		     struct bytes arguments)
+{
+	x->ops->notify(x, &(struct rpc_request){
+				  .method = (uint8_t)method, .node = node, .arguments = arguments});
+}
+
 bool exchange_rpc_is_last(enum rpc_method method, const struct rpc_response *response)
 {
 	struct query_progress progress;

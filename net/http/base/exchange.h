@@ -2,7 +2,7 @@
  *
  * A handler runs once the whole request has arrived. It does no I/O: it responds, or it starts an
  * operation and continues in the callback. Callbacks run on the event loop, never from inside the
- * call that registers them. None runs after the response is complete or the client has left, so the
+ * call that registers them. Except for `on_end`, none runs after the response is complete or the client has left, so the
  * state's `fini` is the only cleanup that a handler needs. The exchange is never freed while its
  * handler or one of its callbacks is running.
  *
@@ -28,6 +28,7 @@ struct http_field {
 struct exchange_ops {
 	void (*rpc)(struct exchange *x, const struct rpc_request *request, uint32_t tag,
 		    exchange_rpc_fn *done);
+	void (*notify)(struct exchange *x, const struct rpc_request *request);
 	enum err (*read_zone)(const char *name, struct buffer *out);
 	void (*after)(struct exchange *x, uint32_t delay_ms, exchange_fn *done);
 	bool (*offload)(struct exchange *x, void (*work)(void *state), exchange_fn *done);
@@ -55,6 +56,10 @@ struct exchange {
 	uint8_t random[16];       /* different for every request */
 	void *state;              /* see exchange_state_new() */
 	void (*state_fini)(void *state);
+	/* Optional. Runs once, when the response is complete or the client has left. It may only call
+	 * exchange_notify(). */
+	exchange_fn *on_end;
+	bool client_has_left; /* for `on_end`: it has closed the connection early, and not the server */
 };
 
 /* The first value with this name, or NULL. Header names are case-insensitive. */
@@ -75,6 +80,9 @@ void exchange_fini(struct exchange *x);
  * runs once, except that for a query it runs for each query_progress. */
 void exchange_rpc(struct exchange *x, enum rpc_method method, struct id node,
 		  struct bytes arguments, uint32_t tag, exchange_rpc_fn *done);
+/* Likewise, but the response is ignored, and the call outlasts the exchange. */
+void exchange_notify(struct exchange *x, enum rpc_method method, struct id node,
+		     struct bytes arguments);
 /* False if more responses to the same call follow. */
 bool exchange_rpc_is_last(enum rpc_method method, const struct rpc_response *response);
 /* Read the file of a time zone, such as Europe/Berlin. ERR_NOT_FOUND for an invalid name. */

@@ -190,7 +190,8 @@ void agent_link_call(struct agent_link *link, const struct rpc_request *request,
 	call->caller = caller;
 	call->method = (enum rpc_method)request->method;
 	call->deadline_ms = uv_now(link->loop) + QUEUE_TIMEOUT_MS;
-	LIST_INSERT_HEAD(caller.calls, call, in_caller);
+	if (caller.calls)
+		LIST_INSERT_HEAD(caller.calls, call, in_caller);
 	buffer_init(&call->encoded, FRAME_MAX);
 	enum err err = token ? rpc_request_encode_with_token(request, *token, &call->encoded)
 			     : rpc_request_encode(request, &call->encoded);

@@ -23,7 +23,7 @@ struct agent_caller {
 /* A lane connects when it has a call to send. The link lasts as long as the process. */
 struct agent_link *agent_link_open(uv_loop_t *loop, const char *socket_path);
 /* Queue a call. If `token` is NULL, it has the rights of our Unix user. Every outcome, including
- * overload and a lost connection, is delivered later as a response. */
+ * overload and a lost connection, is delivered later as a response, unless `caller` is zero. */
 void agent_link_call(struct agent_link *link, const struct rpc_request *request,
 		     const struct bytes *token, struct agent_caller caller);
 /* Drop the calls that are not sent yet, and discard the responses to the others. */

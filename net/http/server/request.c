@@ -42,6 +42,8 @@ void request_run(struct request *r, exchange_fn *callback)
 static void finish(struct request *r)
 {
 	r->finished = true;
+	if (r->exchange.on_end)
+		r->exchange.on_end(&r->exchange);
 	agent_link_cancel(&r->calls);
 	if (r->work_fn)
 		(void)uv_cancel((uv_req_t *)&r->work);
@@ -79,6 +81,11 @@ static void rpc(struct exchange *x, const struct rpc_request *request, uint32_t 
 	if (!r->finished)
 		agent_link_call(r->server->agent, request, &x->token,
 				(struct agent_caller){&r->calls, x, done, tag});
+}
+
+static void notify(struct exchange *x, const struct rpc_request *request)
+{
+	agent_link_call(request_of(x)->server->agent, request, &x->token, (struct agent_caller){0});
 }
 
 void request_privileged_rpc(struct exchange *x, enum rpc_method method, struct bytes arguments,
@@ -323,6 +330,7 @@ static bool stream_begin(struct exchange *x, const char *type)
 
 static const struct exchange_ops ops = {
 	.rpc = rpc,
+	.notify = notify,
 	.read_zone = read_zone,
 	.after = after,
 	.offload = offload,
@@ -359,6 +367,7 @@ static void on_timer_closed(uv_handle_t *handle)
 
 void request_close(struct request *r)
 {
+	r->exchange.client_has_left = !r->finished && !r->connection->dropped;
 	if (!r->finished)
 		finish(r);
 	r->connection = NULL;
