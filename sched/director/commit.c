@@ -13,6 +13,7 @@
 #include "sched/director/control/reply.h"
 #include "sched/director/control/results/inputs.h"
 #include "sched/director/control/results/result_copies.h"
+#include "sched/director/control/results/result_quota.h"
 #include "sched/director/control/results/result_retention.h"
 #include "sched/director/control/results/spare_copies.h"
 #include "sched/director/control/role/failover.h"
@@ -121,6 +122,7 @@ static void complete_batch(struct director *d, struct pending_batch *batch, uint
 		result_copies_job_committed(d, entry);
 		spare_copies_job_committed(d, entry);
 		result_retention_job_committed(d, entry);
+		result_quota_job_changed(d, entry);
 		arrays_job_committed(d, entry);
 		job_timers_job_committed(d, entry);
 	}

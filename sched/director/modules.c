@@ -215,7 +215,7 @@ static const struct row {
 	{&line_records_module, TURN_NEVER, NO_RANK},
 	{&job_events_module, TURN_NEVER, NO_RANK},
 	{&reservations_module, TURN_NEVER, NO_RANK},
-	{&result_quota_module, TURN_NEVER, NO_RANK},
+	{&result_quota_module, TURN_NEVER, 320},
 	{&result_retention_module, TURN_NEVER, NO_RANK},
 	{&stamps_module, TURN_NEVER, NO_RANK},
 	{&wall_clock_module, TURN_NEVER, NO_RANK},

@@ -43,6 +43,16 @@ static enum report_kind report_kind_of(const struct spool_entry *entry)
 	return REPORT_REFUSED;
 }
 
+/* Output that a reader has taken may be missing from `disk_bytes`. */
+static uint64_t results_bytes(const struct spool_entry *entry)
+{
+	const uint64_t other_bytes = entry->out_size + entry->err_size + entry->checkpoint_bytes;
+	const uint64_t known_bytes = entry->results.end == UINT64_MAX ? 0 : entry->results.end;
+
+	return max_u64(entry->disk_bytes - min_u64(entry->disk_bytes, other_bytes),
+		       known_bytes + SPOOL_DIRECTORY_OVERHEAD);
+}
+
 void attempt_send_report(struct worker *w, const struct spool_entry *entry, struct outbox *outbox)
 {
 	struct attempt_report report = {.node = w->self,
@@ -70,9 +80,8 @@ void attempt_send_report(struct worker *w, const struct spool_entry *entry, stru
 	}
 	if (entry->results.owner != 0 || entry->results.state != RESULT_NONE)
 		report.results_keep_s = result_checks_keep_s(w);
-	if (entry->results.state != RESULT_NONE && entry->results.state != RESULT_REFUSED &&
-	    entry->results.end != RESULTS_UNPACKED)
-		report.results_bytes = entry->disk_bytes;
+	if (entry->results.state != RESULT_NONE && entry->results.end != RESULTS_UNPACKED)
+		report.results_bytes = results_bytes(entry);
 	/* UPGRADE_FROM(0.6.0): its director would take this reason for an error of the worker. */
 	if (entry->end_reason == END_REASON_DATA_LOSS && !w->session.knows_data_loss)
 		report.end_reason = END_REASON_NONE;
@@ -369,8 +378,6 @@ void attempt_handle_report_ack(struct worker *w, const struct event *event, stru
 		w->spool.results_changed |= entry->unpacked_directory.len > 0;
 		buffer_fini(&entry->unpacked_directory);
 		owned_gaps_fini(&entry->gaps);
-		if (entry->results.state == RESULT_REFUSED)
-			promised_set_state(&w->spool, entry->attempt, RESULT_NONE, outbox);
 		if (ack.keep_checkpoint) {
 			promised_add_checkpoint(&w->spool, entry, outbox);
 		} else if (entry->checkpoint_bytes > 0 &&
@@ -497,7 +504,7 @@ void attempt_recover_results(struct worker *w, struct spool_entry *entry, struct
 static void take_recovered_results(struct worker *w, struct spool_entry *entry, struct bytes header)
 {
 	entry->results_token = 0;
-	w->spool.results_changed = true; /* the room is known now */
+	w->spool.results_changed = true; /* the recovery may be over */
 	if (entry->results.state != RESULT_NONE || results_archive_size(header) == 0)
 		return;
 	promised_add(&w->spool, entry, header);
@@ -606,7 +613,7 @@ static void promise_results(struct worker *w, struct spool_entry *entry, struct 
 			    struct outbox *outbox)
 {
 	if (entry->unpacked_directory.len == 0) {
-		promised_admit(&w->spool, entry, header, w->name, outbox);
+		promised_admit(&w->spool, entry, header, outbox);
 		return;
 	}
 	promised_add_unpacked(&w->spool, entry);
@@ -672,7 +679,7 @@ void attempt_handle_read(struct worker *w, const struct event *event, struct out
 			read_gaps_note(w, entry, event->read.body, outbox);
 			promised_keep_order(&w->spool, entry, w->wall_us);
 			promise_results(w, entry, event->read.body, outbox);
-			result_checks_send_room(w, outbox);
+			result_checks_send_verdict(w, outbox);
 			finish_if_tails_read(w, entry, outbox);
 			return;
 		}

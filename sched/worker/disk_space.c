@@ -1,6 +1,5 @@
 /* Watches the free space of the spool's disk. Job output bypasses the agent, and jobs fail on a full
- * disk, so it is measured before a job starts, while any runs, after results are delivered, and
- * rarely otherwise. */
+ * disk, so it is measured before a job starts, while any runs, and rarely otherwise. */
 #include "core/base/minmax.h"
 #include "sched/proto/files/disk_reserve.h"
 #include "sched/worker/internal.h"
@@ -17,7 +16,6 @@
 
 static void measure(struct worker *w, struct outbox *outbox)
 {
-	w->spool.has_new_delivery = false;
 	w->space.requested_us = w->now_us;
 	w->space.token = ++w->last_token;
 	outbox_read(outbox, "spool", 0, 0, w->space.token);
@@ -53,7 +51,7 @@ static uint64_t next_measurement_us(const struct worker *w)
 
 	if (w->space.token != 0 || (is_idle && w->space.disk_size == 0))
 		return UINT64_MAX;
-	if (w->space.requested_us == 0 || (w->spool.has_new_delivery && w->space.disk_size != 0))
+	if (w->space.requested_us == 0)
 		return 0;
 	return w->space.requested_us + (is_idle ? IDLE_INTERVAL_US : INTERVAL_US);
 }
@@ -153,7 +151,7 @@ bool disk_space_handle_read(struct worker *w, const struct event *event, struct 
 	else if (!w->space.is_full && was_full)
 		outbox_log(outbox, LOG_LEVEL_INFO, "disk has free space again");
 	w->space.new_free_bytes = free_bytes;
-	promised_exempt_delivered(&w->spool, free_bytes, w->spool_max, outbox);
+	result_checks_set_free_space(w, free_bytes);
 	return true;
 }
 

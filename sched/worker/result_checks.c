@@ -1,4 +1,4 @@
-/* Asks the director which result archives may go, and tells it whether more fit. */
+/* Asks the director which result archives may go, and tells it of the free space. */
 #include "sched/worker/result_checks.h"
 
 #include <stdlib.h>
@@ -9,11 +9,14 @@
 #include "sched/worker/unfetched.h"
 
 #define OVERDUE_INTERVAL_US UINT64_C(10000000)
-/* Finds what the director does not announce, such as a retry that has ended on another worker. While
- * a quota is full, every periodic round does that. */
+/* Finds what the director does not announce, such as a retry that has ended on another worker. */
 #define PROMISED_INTERVAL_US UINT64_C(600000000)
 #define ANSWER_TIMEOUT_US    UINT64_C(10000000)
 #define RELEASES_PER_REQUEST 64u
+/* A round visits every archive, so the pause after one that a change has caused grows with them. */
+#define PAUSE_PER_ARCHIVE_US UINT64_C(5)
+/* The director is told when the free space has changed by this fraction. */
+#define FREE_SPACE_DIVISOR 8u
 
 void result_checks_fini(struct worker *w)
 {
@@ -60,43 +63,95 @@ void result_checks_attached(struct worker *w)
 	w->result_checks.has_attached = true;
 }
 
+/* --- Room --- */
+
+/* UPGRADE_FROM(0.6.0): delete these limits, is_recovering() and fills_old_quota(). */
+#define OLD_QUOTA_PERCENT  90u
+#define OLD_QUOTA_ATTEMPTS 12000u
+
+/* An attempt that has lost its status may have an archive; see attempt_recover_results(). */
+static bool is_recovering(const struct spool *s)
+{
+	for (uint32_t i = s->idle_count; i < s->count; i++) {
+		const struct spool_entry *entry = s->entries[i];
+
+		if (entry->state == SPOOL_LOST &&
+		    (entry->ended_wall_us == 0 || entry->results_token != 0))
+			return true;
+	}
+	return false;
+}
+
+static bool fills_old_quota(const struct worker *w)
+{
+	struct promised_total total = {0};
+
+	for (struct promised_cursor held = {0}; promised_next(&w->spool, &held);) {
+		if (held.results->receipt != RECEIPT_NONE)
+			continue;
+		total.bytes += held.disk_bytes;
+		total.count++;
+	}
+	return total.count >= OLD_QUOTA_ATTEMPTS ||
+	       (w->spool_max > 0 && total.bytes >= w->spool_max / 100 * OLD_QUOTA_PERCENT);
+}
+
+struct result_room result_checks_measure_room(const struct worker *w)
+{
+	return (struct result_room){
+		.spool_max = w->spool_max,
+		.free_bytes = w->result_checks.free_bytes,
+		.verdict = {.is_full = is_recovering(&w->spool) || fills_old_quota(w),
+			    .admits_dependents = true,
+			    .is_obsolete = true}};
+}
+
+static bool is_free_space_outdated(const struct worker_result_checks *checks)
+{
+	const uint64_t known = checks->room.free_bytes, actual = checks->free_bytes;
+
+	return max_u64(known, actual) - min_u64(known, actual) > known / FREE_SPACE_DIVISOR;
+}
+
+static bool has_archives(const struct spool *s)
+{
+	return promised_next(s, &(struct promised_cursor){0});
+}
+
+void result_checks_set_free_space(struct worker *w, uint64_t free_bytes)
+{
+	w->result_checks.free_bytes = free_bytes;
+	if (is_free_space_outdated(&w->result_checks) && has_archives(&w->spool))
+		w->spool.results_changed = true;
+}
+
 /* --- Asking --- */
 
 static void send_checks(struct worker *w, struct result_checks *frame, struct outbox *outbox)
 {
 	frame->fence = w->spool.highest_fence;
+	w->result_checks.room.free_bytes = w->result_checks.free_bytes;
 	frame->room = w->result_checks.room;
 	frame->keep_s = result_checks_keep_s(w);
 	outbox_frame(outbox, &w->session.director, PURPOSE_RPC, FRAME_RESULT_CHECKS, 0,
 		     OUTBOX_ENCODE(outbox, result_checks_encode, frame));
 }
 
-static bool rooms_equal(const struct result_room *a, const struct result_room *b)
+void result_checks_send_verdict(struct worker *w, struct outbox *outbox)
 {
-	for (uint32_t i = 0; i < FULL_OWNERS_MAX; i++)
-		if (!id_equal(a->full_owners[i], b->full_owners[i]))
-			return false;
-	if (a->exempt.bytes != b->exempt.bytes || a->exempt.count != b->exempt.count)
-		return false;
-	return a->is_full == b->is_full && a->admits_dependents == b->admits_dependents;
-}
-
-void result_checks_send_room(struct worker *w, struct outbox *outbox)
-{
-	if (!w->session.attached || !w->spool.results_changed)
+	if (!w->session.attached || w->session.knows_data_loss || !w->spool.results_changed)
 		return;
-	const struct result_room room = promised_room(&w->spool, w->spool_max);
-	const bool is_new = !rooms_equal(&room, &w->result_checks.room);
+	const struct quota_verdict verdict = result_checks_measure_room(w).verdict;
 
-	w->result_checks.room = room;
-	if (is_new)
-		send_checks(w, &(struct result_checks){0}, outbox);
+	if (verdict.is_full == w->result_checks.room.verdict.is_full)
+		return;
+	w->result_checks.room.verdict = verdict;
+	send_checks(w, &(struct result_checks){0}, outbox);
 }
 
 bool result_checks_holds_nothing(const struct worker *w)
 {
-	/* A worker that is still recovering its archives counts as full. */
-	return !w->result_checks.room.is_full && !worker_holds_results(w) &&
+	return !is_recovering(&w->spool) && !worker_holds_results(w) &&
 	       !worker_will_save_results(w);
 }
 
@@ -120,7 +175,7 @@ static void add_to_round(struct worker_result_checks *checks, struct attempt att
 		(struct result_check){.attempt = attempt,
 				      .state = result->state,
 				      .owner = result->owner,
-				      .is_input = result->is_input,
+				      .was_received = result->receipt != RECEIPT_NONE,
 				      .is_unpacked = result->end == RESULTS_UNPACKED};
 }
 
@@ -152,15 +207,19 @@ static void begin_round(struct worker *w, enum check_scope scope, bool finds_exp
 	struct worker_result_checks *checks = &w->result_checks;
 	const uint64_t cutoff_wall_us =
 		finds_expired && w->has_output_keep_s ? output_retention_cutoff_us(w) : 0;
-	struct promised_cursor held = {.skips_dormant = scope < CHECK_PROMISED && !finds_expired};
 
 	checks->scope = scope;
-	while (promised_next(&w->spool, &held))
-		if (scope >= CHECK_PROMISED || held.results->state == RESULT_SENT ||
-		    held.results->end == RESULTS_UNPACKED || held.results->owner == 0 ||
+	for (struct promised_cursor held = {0}; promised_next(&w->spool, &held);) {
+		struct stored_result *result = held.results;
+
+		if (scope >= CHECK_PROMISED || result->state == RESULT_SENT ||
+		    result->end == RESULTS_UNPACKED || result->receipt == RECEIPT_NEW ||
 		    held.ended_wall_us < cutoff_wall_us)
-			add_to_round(checks, held.attempt, held.results);
-	if (!promised_next(&w->spool, &(struct promised_cursor){0}))
+			add_to_round(checks, held.attempt, result);
+		if (result->receipt == RECEIPT_NEW)
+			result->receipt = RECEIPT_REPORTED;
+	}
+	if (!has_archives(&w->spool))
 		checks->next_overdue_us = UINT64_MAX;
 	if (scope >= CHECK_STORED)
 		add_released(w);
@@ -181,29 +240,38 @@ static void send_next_frame(struct worker *w, struct outbox *outbox)
 	send_checks(w, &frame, outbox);
 }
 
+static void follow_change(struct worker *w, struct outbox *outbox)
+{
+	struct worker_result_checks *checks = &w->result_checks;
+
+	result_checks_send_verdict(w, outbox);
+	if (is_free_space_outdated(checks) && has_archives(&w->spool))
+		send_checks(w, &(struct result_checks){0}, outbox);
+	want_round(checks, CHECK_OVERDUE);
+	checks->next_overdue_us = min_u64(checks->next_overdue_us, w->now_us + OVERDUE_INTERVAL_US);
+	checks->next_change_us =
+		w->now_us + retained_outputs_count(&w->spool.promised) * PAUSE_PER_ARCHIVE_US;
+	w->spool.results_changed = false;
+}
+
 void result_checks_turn(struct worker *w, struct outbox *outbox)
 {
 	struct worker_result_checks *checks = &w->result_checks;
 
 	if (!w->session.attached)
 		return;
-	if (w->spool.results_changed) {
-		result_checks_send_room(w, outbox);
-		want_round(checks, CHECK_OVERDUE);
-		checks->next_overdue_us =
-			min_u64(checks->next_overdue_us, w->now_us + OVERDUE_INTERVAL_US);
-		w->spool.results_changed = false;
-	}
+	if (w->spool.results_changed && w->now_us >= checks->next_change_us)
+		follow_change(w, outbox);
 	report_if_empty(w, outbox);
-	if (checks->answer_due_us != 0 && w->now_us >= checks->answer_due_us)
+	if (checks->answer_due_us != 0 && w->now_us >= checks->answer_due_us) {
 		repeat_round(checks);
+		want_round(checks, CHECK_PROMISED); /* the lost frame may have had new receipts */
+	}
 	const bool is_due = w->now_us >= checks->next_overdue_us;
 
 	if (checks->scope == CHECK_NOTHING && (is_due || checks->wanted != CHECK_NOTHING)) {
-		const bool checks_all = w->now_us >= checks->next_promised_us ||
-					(is_due && result_room_blocks_jobs(checks->room));
-
-		want_round(checks, checks_all ? CHECK_PROMISED : CHECK_OVERDUE);
+		want_round(checks,
+			   w->now_us >= checks->next_promised_us ? CHECK_PROMISED : CHECK_OVERDUE);
 		if (is_due)
 			checks->next_overdue_us = w->now_us + OVERDUE_INTERVAL_US;
 		begin_round(w, checks->wanted, is_due);
@@ -217,25 +285,17 @@ uint64_t result_checks_deadline_us(const struct worker *w)
 {
 	const struct worker_result_checks *checks = &w->result_checks;
 
-	if (w->session.attached && w->spool.results_changed)
-		return w->now_us;
 	if (!w->session.attached)
 		return UINT64_MAX;
-	return checks->answer_due_us != 0 ? checks->answer_due_us : checks->next_overdue_us;
+	const uint64_t round_us =
+		checks->answer_due_us != 0 ? checks->answer_due_us : checks->next_overdue_us;
+
+	return w->spool.results_changed
+		       ? min_u64(round_us, max_u64(w->now_us, checks->next_change_us))
+		       : round_us;
 }
 
 /* --- Answers --- */
-
-static void learn_details(struct worker *w, const struct result_check *check)
-{
-	struct promised_cursor held;
-
-	if (check->owner == 0 || !promised_find(&w->spool, check->attempt, &held))
-		return;
-	held.results->owner = check->owner;
-	held.results->is_input = check->is_input;
-	w->spool.results_changed = true;
-}
 
 /* A release would delete such files, and only a check tells the director that they are not packed. */
 static bool ignores_release(struct worker *w, const struct result_check *check, bool is_answer)
@@ -255,12 +315,12 @@ static void apply_state(struct worker *w, const struct result_check *check, stru
 	const bool releases = check->state == RESULT_RELEASED && is_promised;
 	const bool deletes =
 		check->state == RESULT_NONE && (is_promised || state == RESULT_RELEASED);
-	/* An answer that names the owner may only repeat the question. A sent archive is checked again. */
+	/* UPGRADE_FROM(0.6.0): ignore `owner`. An answer that names it may only repeat the question. */
 	const bool keeps =
 		check->state == RESULT_PROMISED && state == RESULT_SENT && check->owner == 0;
 
 	if (check->state == RESULT_SENT)
-		promised_mark_delivered(&w->spool, check->attempt, outbox);
+		promised_mark_received(&w->spool, check->attempt, outbox);
 	if (releases || deletes || keeps) {
 		promised_set_state(&w->spool, check->attempt, check->state, outbox);
 		w->next_retention_us = 0;
@@ -276,7 +336,6 @@ void result_checks_handle_states(struct worker *w, const struct event *event, st
 	    !session_is_current(&w->session, &event->frame.peer, frame.fence))
 		return;
 	for (uint32_t i = 0; i < frame.count; i++) {
-		learn_details(w, &frame.items[i]);
 		if (!ignores_release(w, &frame.items[i], frame.is_answer))
 			apply_state(w, &frame.items[i], outbox);
 	}
@@ -298,11 +357,9 @@ void worker_release_results(struct worker *w, struct outbox *outbox)
 
 		if (!promised_next(&w->spool, &oldest))
 			break;
-		frame.items[frame.count++] =
-			(struct result_check){.attempt = oldest.attempt,
-					      .state = RESULT_SENT,
-					      .owner = oldest.results->owner,
-					      .is_input = oldest.results->is_input};
+		frame.items[frame.count++] = (struct result_check){.attempt = oldest.attempt,
+								   .state = RESULT_SENT,
+								   .owner = oldest.results->owner};
 		promised_release(&w->spool, &oldest, outbox);
 	}
 	if (frame.count > 0 && w->session.attached)

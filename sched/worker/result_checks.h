@@ -7,9 +7,11 @@
 
 struct worker_result_checks {
 	struct result_room room; /* as the director knows it */
+	uint64_t free_bytes;     /* as last measured */
 	enum check_scope wanted; /* for the next round */
 	uint64_t next_overdue_us, next_promised_us;
-	bool has_attached; /* since the agent started */
+	uint64_t next_change_us; /* no earlier round follows a change */
+	bool has_attached;       /* since the agent started */
 	/* The last round of moves in which it reported holding nothing. */
 	uint64_t empty_move_round;
 
@@ -29,8 +31,12 @@ bool result_checks_holds_nothing(const struct worker *w);
 void result_checks_attached(struct worker *w);
 void result_checks_handle_states(struct worker *w, const struct event *event,
 				 struct outbox *outbox);
-/* Call before reporting the end of an attempt, which lets the director send the next job. */
-void result_checks_send_room(struct worker *w, struct outbox *outbox);
+struct result_room result_checks_measure_room(const struct worker *w);
+/* `free_bytes` is 0 if unknown. */
+void result_checks_set_free_space(struct worker *w, uint64_t free_bytes);
+/* UPGRADE_FROM(0.6.0): delete this. Call it before reporting the end of an attempt, which lets its
+ * director send the next job. */
+void result_checks_send_verdict(struct worker *w, struct outbox *outbox);
 void result_checks_turn(struct worker *w, struct outbox *outbox);
 uint64_t result_checks_deadline_us(const struct worker *w);
 /* output_keep_s, as the director expects it. */

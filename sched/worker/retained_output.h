@@ -7,8 +7,8 @@
 #include "sched/proto/exec/output_index.h"
 #include "sched/proto/results/result_checks.h"
 
-/* See unfetched.h. */
-enum delivery { DELIVERY_NONE, DELIVERY_COUNTED, DELIVERY_EXEMPT };
+/* Whether anybody has read all of an archive, and whether the director has been told. */
+enum receipt { RECEIPT_NONE, RECEIPT_NEW, RECEIPT_REPORTED };
 
 /* As `end`: there is no archive, and the files are in UNPACKED_DIRECTORY. */
 #define RESULTS_UNPACKED (UINT64_MAX - 1)
@@ -20,8 +20,7 @@ struct stored_result {
 	uint8_t state;      /* enum result_state; see stored_result_move() */
 	uint8_t move_state; /* enum move_state */
 	bool shared;        /* other steps of the job use the same directory */
-	bool is_input;      /* see struct result_check; it is not stored */
-	uint8_t delivery;   /* enum delivery */
+	uint8_t receipt;    /* enum receipt */
 };
 
 /* The transition must be legal. */

@@ -12,6 +12,8 @@
 #define EVICTIONS_MAX         64u /* per turn */
 /* The time that a client has to read the output of an owner who is over their share. */
 #define OUTPUT_FRESH_US (60 * SECOND_US)
+/* Of spool_max. However many results are needed, the rest is left for output. */
+#define RESULTS_PERCENT 90u
 
 static uint32_t evict_outputs(struct worker *w, uint64_t cutoff_wall_us, uint64_t bytes_max,
 			      uint64_t fresh_wall_us, struct outbox *outbox)
@@ -98,14 +100,14 @@ uint64_t output_retention_cutoff_us(const struct worker *w)
 	return wall_us - min_u64(wall_us, w->output_keep_us);
 }
 
-/* Results beyond their quota must not displace the output that clients are about to read. */
+/* Needed results must not displace the output that clients are about to read. */
 static uint64_t size_limit(const struct worker *w)
 {
-	const uint64_t quota = w->spool_max / 100 * RESULTS_TOTAL_PERCENT;
+	const uint64_t share = w->spool_max / 100 * RESULTS_PERCENT;
 
 	if (w->spool_max == 0 || spool_retained_bytes(&w->spool) <= w->spool_max)
 		return w->spool_max;
-	return w->spool_max + max_u64(promised_usage(&w->spool).bytes, quota) - quota;
+	return w->spool_max + max_u64(promised_sum(&w->spool).bytes, share) - share;
 }
 
 static uint64_t time_to_next_check_us(const struct worker *w)
@@ -154,7 +156,7 @@ bool worker_will_save_results(const struct worker *w)
 void worker_encode_results(const struct worker *w, struct buffer *out)
 {
 	struct held_results results = {.worker = w->self, .runs_hooks = hooks_are_running(w)};
-	const struct result_usage usage = promised_usage(&w->spool);
+	const struct promised_total usage = promised_sum(&w->spool);
 	AUTO_BUFFER states = BUFFER_INIT(PROMISED_MAX);
 	AUTO_BUFFER jobs = BUFFER_INIT(PROMISED_MAX * sizeof(struct id));
 

@@ -134,7 +134,7 @@ void spool_fini(struct spool *s)
 		free_entry(s->entries[i]);
 	free(s->entries);
 	evictable_outputs_fini(&s->evictable);
-	promised_outputs_fini(&s->promised);
+	retained_outputs_fini(&s->promised);
 	buffer_fini(&s->scratch);
 	*s = (struct spool){0};
 }
@@ -308,9 +308,9 @@ static void retain_output_only(struct spool *s, struct spool_entry *entry)
 					       .owner = entry->owner};
 
 	if (stored_result_is_promised(&entry->results) && s->is_loading)
-		promised_outputs_append(&s->promised, &output);
+		retained_outputs_append(&s->promised, &output);
 	else if (stored_result_is_promised(&entry->results))
-		promised_outputs_add(&s->promised, &output);
+		retained_outputs_add(&s->promised, &output);
 	else
 		evictable_outputs_add(&s->evictable,
 				      failed || has_results ? OUTPUT_PREFERRED
@@ -348,14 +348,14 @@ uint64_t spool_retained_bytes(const struct spool *s)
 	for (uint32_t i = s->idle_count; i < s->count; i++)
 		if (is_finished(s->entries[i]) && !is_held_by_reader(s, s->entries[i]))
 			bytes += s->entries[i]->disk_bytes;
-	return bytes + s->evictable.bytes + s->promised.active.bytes + s->promised.dormant.bytes;
+	return bytes + s->evictable.bytes + s->promised.bytes;
 }
 
 const struct retained_output *spool_find_retained(const struct spool *s, struct attempt attempt)
 {
 	const struct retained_output *found = evictable_outputs_find(&s->evictable, attempt);
 
-	return found ? found : promised_outputs_find(&s->promised, attempt);
+	return found ? found : retained_outputs_find(&s->promised, attempt);
 }
 
 static const struct retained_output *next_by_age(struct spool *s, uint64_t cutoff_wall_us)
@@ -699,20 +699,6 @@ static void count_torn(struct spool_loader *loader, enum err err)
 		is_torn(err) && (loader->spool->scratch.len > 0 || err == ERR_TOO_BIG);
 }
 
-static void read_delivery(struct spool_loader *loader, struct spool_entry *entry)
-{
-	struct spool *s = loader->spool;
-
-	if (read_file(loader, spool_path(entry->attempt, SPOOL_DELIVERED_FILE).s) != OK)
-		return;
-	if (bytes_equal(buffer_bytes(&s->scratch), BYTES(SPOOL_EXEMPT_TEXT))) {
-		entry->results.delivery = DELIVERY_EXEMPT;
-		return;
-	}
-	entry->results.delivery = DELIVERY_COUNTED;
-	s->has_counted_deliveries = true;
-}
-
 static enum err read_status(struct spool_loader *loader, struct spool_entry *entry)
 {
 	enum err err = read_file(loader, spool_path(entry->attempt, "status").s);
@@ -725,8 +711,8 @@ static enum err read_status(struct spool_loader *loader, struct spool_entry *ent
 	stored_result_move(&entry->results, RESULT_PROMISED);
 	if (read_file(loader, spool_path(entry->attempt, SPOOL_RELEASED_FILE).s) == OK)
 		stored_result_move(&entry->results, RESULT_RELEASED);
-	else
-		read_delivery(loader, entry);
+	else if (read_file(loader, spool_path(entry->attempt, SPOOL_RECEIVED_FILE).s) == OK)
+		entry->results.receipt = RECEIPT_NEW;
 	return err;
 }
 
@@ -805,7 +791,7 @@ enum err spool_load(struct spool *s, const struct disk_reader *disk, const uint8
 			fail_load(&loader, "spool", err);
 	}
 	sort_and_trim(s);
-	promised_outputs_sort(&s->promised);
+	retained_outputs_sort(&s->promised);
 	s->is_loading = false;
 	return loader.err;
 }

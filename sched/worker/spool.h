@@ -8,7 +8,7 @@
  *       out.index                output timestamps (sched/proto/exec/output_index.h)
  *       out.files                result files (sched/proto/files/job_files.h)
  *       released                 the result files may be evicted (unfetched.h)
- *       delivered                they have been read; SPOOL_EXEMPT_TEXT if exempt (unfetched.h)
+ *       delivered                a client or dependent has read all of them
  *       work/                    private workdir, if the attempt has one
  *       unpacked/                what that was, if its result files could not be packed
  *       status                   result, once acknowledged or after a second without that
@@ -39,22 +39,18 @@
 #include "sched/proto/results/save_failure.h"
 #include "sched/worker/evictable_output.h"
 #include "sched/worker/outage_deadline.h"
-#include "sched/worker/promised_outputs.h"
+#include "sched/worker/retained_output.h"
 
-#define SPOOL_EPOCH_FILE     "spool/epoch"
-#define SPOOL_RELEASED_FILE  "released"
-#define SPOOL_DELIVERED_FILE "delivered"
-#define SPOOL_EXEMPT_TEXT    "exempt\n"
+#define SPOOL_EPOCH_FILE    "spool/epoch"
+#define SPOOL_RELEASED_FILE "released"
+#define SPOOL_RECEIVED_FILE "delivered"
 /* Disk usage of an attempt without output: its directory, assignment and status. */
 #define SPOOL_DIRECTORY_OVERHEAD (UINT64_C(16) << 10)
-/* Further delivered archives count towards the quota on any disk. */
-#define SPOOL_EXEMPT_MAX 100000u
-/* Those, the quota, and the attempts that were under way when it filled. Further results are refused. */
-#define SPOOL_PROMISED_MAX (SPOOL_EXEMPT_MAX + PROMISED_MAX + 2u * SLOTS_MAX)
-/* A power failure can leave every retained attempt without its status, so all must fit. */
+/* A power failure can leave every retained attempt without its status, so all must fit. The
+ * director's quotas keep those with needed results far below JOBS_MAX. */
 #define SPOOL_ENTRIES_MAX                                                                          \
 	(KEEPER_ATTEMPTS_MAX + 2u * SPOOL_FINISHED_MAX + RETAINED_OUTPUTS_MAX +                    \
-	 LARGE_OUTPUTS_MAX + SPOOL_PROMISED_MAX)
+	 LARGE_OUTPUTS_MAX + JOBS_MAX)
 /* A full worker of 1,024 slots has about five entries in each. */
 #define SPOOL_BUCKETS 256u
 
@@ -236,14 +232,12 @@ struct spool {
 	SLIST_HEAD(spool_bucket, spool_entry) buckets[SPOOL_BUCKETS]; /* the entries, by attempt */
 	/* Older attempts that have left the table. */
 	struct evictable_outputs evictable;
-	struct promised_outputs promised;
-	bool has_counted_deliveries; /* an archive may be DELIVERY_COUNTED */
-	bool has_new_delivery;       /* cleared by disk_space.c */
-	bool has_unmeasured;         /* an entry may be `is_unmeasured` */
-	bool is_loading;             /* `promised` is not sorted yet */
-	bool results_changed;        /* one has changed its state; cleared by result_checks.c */
-	struct fence highest_fence;  /* the value on disk */
-	uint32_t torn_files;         /* damaged files found at startup */
+	struct retained_outputs promised;
+	bool has_unmeasured;        /* an entry may be `is_unmeasured` */
+	bool is_loading;            /* `promised` is not sorted yet */
+	bool results_changed;       /* one has changed its state; cleared by result_checks.c */
+	struct fence highest_fence; /* the value on disk */
+	uint32_t torn_files;        /* damaged files found at startup */
 	struct buffer scratch;
 };
 

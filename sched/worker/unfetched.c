@@ -1,13 +1,8 @@
-/* The states and the quota of result archives. */
+/* The states of result archives. */
 #include "sched/worker/unfetched.h"
-
-#include <stdio.h>
-#include <string.h>
 
 #include "core/base/minmax.h"
 #include "core/base/must.h"
-#include "core/base/text.h"
-#include "core/proto/rpc.h"
 #include "sched/proto/files/tar_scanner.h"
 
 /* An archive without entries has only its end marker. */
@@ -43,10 +38,13 @@ static uint64_t bytes_without_results(uint64_t bytes, uint64_t output_size)
 /* Remove the attempt from whichever queue has it. */
 static bool take_retained(struct spool *s, struct attempt attempt, struct retained_output *out)
 {
-	if (promised_outputs_take(&s->promised, attempt, out))
-		return true;
-	const struct retained_output *found = evictable_outputs_find(&s->evictable, attempt);
+	const struct retained_output *found = retained_outputs_find(&s->promised, attempt);
 
+	if (found) {
+		*out = retained_outputs_take(&s->promised, found);
+		return true;
+	}
+	found = evictable_outputs_find(&s->evictable, attempt);
 	if (found)
 		*out = evictable_outputs_take(&s->evictable, found);
 	return found != NULL;
@@ -87,7 +85,7 @@ void promised_set_state(struct spool *s, struct attempt attempt, enum result_sta
 		output.bytes = bytes_without_results(output.bytes, output.size[STREAM_OUT] +
 									   output.size[STREAM_ERR]);
 	if (stored_result_is_promised(&output.results))
-		promised_outputs_add(&s->promised, &output);
+		retained_outputs_add(&s->promised, &output);
 	else
 		evictable_outputs_add(&s->evictable, OUTPUT_PREFERRED, &output);
 }
@@ -174,76 +172,7 @@ void promised_keep_order(const struct spool *s, struct spool_entry *entry, uint6
 			move_behind(entry, s->entries[i]->attempt, s->entries[i]->ended_wall_us);
 	for (uint32_t i = 0; (queue = evictable_outputs_queue(&s->evictable, i)); i++)
 		move_behind_queue(entry, queue, wall_us);
-	move_behind_queue(entry, &s->promised.active, wall_us);
-	move_behind_queue(entry, &s->promised.dormant, wall_us);
-}
-
-/* Which of the promised archives a sum includes. */
-enum counted { COUNT_FOR_QUOTA, COUNT_WITHOUT_INPUTS, COUNT_EXEMPT, COUNT_ALL };
-
-static bool is_counted(const struct stored_result *result, enum counted counted)
-{
-	const bool is_exempt = result->delivery == DELIVERY_EXEMPT;
-
-	switch (counted) {
-	case COUNT_FOR_QUOTA:
-		return !is_exempt;
-	case COUNT_WITHOUT_INPUTS:
-		return !is_exempt && !result->is_input;
-	case COUNT_EXEMPT:
-		return is_exempt;
-	case COUNT_ALL:
-		break;
-	}
-	return true;
-}
-
-static bool next_counted(const struct spool *s, enum counted counted, struct promised_cursor *held)
-{
-	while (promised_next(s, held))
-		if (is_counted(held->results, counted))
-			return true;
-	return false;
-}
-
-/* Of one owner, or with NULL of all. */
-static struct result_usage count_usage(const struct spool *s, enum counted counted,
-				       const uint32_t *owner)
-{
-	const bool counts_exempt = counted == COUNT_EXEMPT || counted == COUNT_ALL;
-	struct promised_cursor held = {.skips_dormant = !counts_exempt || !owner};
-	struct result_usage usage = {0};
-
-	if (counts_exempt && !owner) {
-		usage.bytes = s->promised.dormant.bytes;
-		usage.count = retained_outputs_count(&s->promised.dormant);
-	}
-	while (next_counted(s, counted, &held)) {
-		if (owner && held.results->owner != *owner)
-			continue;
-		usage.bytes += held.disk_bytes;
-		usage.count++;
-	}
-	return usage;
-}
-
-static void refuse(struct spool_entry *entry, uint64_t size, const char *worker_name,
-		   struct outbox *outbox)
-{
-	stored_result_move(&entry->results, RESULT_REFUSED);
-	if (entry->code == 0)
-		entry->code = EXIT_RUN_FAILED;
-	/* The director acts on some reasons, such as a drain. */
-	if (entry->end_reason == END_REASON_NONE) {
-		entry->end_reason = END_REASON_OTHER;
-		snprintf(entry->reason, sizeof(entry->reason),
-			 "result files refused: no room in spool_max; see `witan node results "
-			 "%.44s`",
-			 worker_name);
-	}
-	outbox_log(outbox, LOG_LEVEL_WARN,
-		   "result files refused: no room in spool_max: job=%s size=%s",
-		   id_text(entry->attempt.job).s, text_size(size).s);
+	move_behind_queue(entry, &s->promised, wall_us);
 }
 
 void promised_add(struct spool *s, struct spool_entry *entry, struct bytes header)
@@ -269,7 +198,7 @@ void promised_add_unpacked(struct spool *s, struct spool_entry *entry)
 
 struct id promised_find_unpacked(const struct spool *s)
 {
-	for (struct promised_cursor held = {.skips_dormant = true}; promised_next(s, &held);)
+	for (struct promised_cursor held = {0}; promised_next(s, &held);)
 		if (held.results->end == RESULTS_UNPACKED)
 			return held.attempt.job;
 	return id_none;
@@ -285,163 +214,12 @@ void promised_add_checkpoint(struct spool *s, struct spool_entry *entry, struct 
 }
 
 void promised_admit(struct spool *s, struct spool_entry *entry, struct bytes header,
-		    const char *worker_name, struct outbox *outbox)
+		    struct outbox *outbox)
 {
-	const uint64_t size = results_archive_size(header);
-
-	if (size == 0)
+	if (results_archive_size(header) == 0)
 		return;
-	const uint64_t changed_size = get_u64(header.data + RESULTS_CHANGED_OFFSET);
-
 	release_superseded(s, entry, outbox);
-	const bool is_full = count_usage(s, COUNT_ALL, NULL).count >= SPOOL_PROMISED_MAX;
-
-	if (is_full && changed_size > 0)
-		refuse(entry, size, worker_name, outbox);
-	else if (is_full)
-		entry->disk_bytes += size;
-	else
-		promised_add(s, entry, header);
-}
-
-/* --- The quota --- */
-
-/* Boyer and Moore's vote: if one owner has more than half of the weight, this finds one of their
- * archives. */
-static struct promised_cursor find_majority(const struct spool *s, enum counted counted,
-					    bool by_size)
-{
-	struct promised_cursor leader = {0};
-	uint64_t lead = 0;
-
-	for (struct promised_cursor held = {.skips_dormant = true};
-	     next_counted(s, counted, &held);) {
-		const uint64_t weight = by_size ? held.disk_bytes : 1;
-
-		if (leader.results && leader.results->owner == held.results->owner) {
-			lead += weight;
-		} else if (weight <= lead) {
-			lead -= weight;
-		} else {
-			lead = weight - lead;
-			leader = held;
-		}
-	}
-	return leader;
-}
-
-/* An attempt that has lost its status may have an archive; see attempt_recover_results(). */
-static bool is_recovering(const struct spool *s)
-{
-	for (uint32_t i = s->idle_count; i < s->count; i++) {
-		const struct spool_entry *entry = s->entries[i];
-
-		if (entry->state == SPOOL_LOST &&
-		    (entry->ended_wall_us == 0 || entry->results_token != 0))
-			return true;
-	}
-	return false;
-}
-
-/* Whether the archives of unknown owners could fill somebody's quota. */
-static bool may_hide_full_owner(const struct spool *s, uint64_t spool_max)
-{
-	const uint32_t unknown = 0;
-
-	return count_usage(s, COUNT_FOR_QUOTA, &unknown).count > 0 &&
-	       result_usage_fills_owner(count_usage(s, COUNT_FOR_QUOTA, NULL), spool_max);
-}
-
-static struct result_room everybody_waits(const struct spool *s, uint64_t spool_max)
-{
-	return (struct result_room){.spool_max = spool_max,
-				    .is_full = true,
-				    .exempt = count_usage(s, COUNT_EXEMPT, NULL)};
-}
-
-static struct result_room find_room(const struct spool *s, enum counted counted, uint64_t spool_max)
-{
-	const struct result_usage total = count_usage(s, counted, NULL);
-	struct result_room room = {.spool_max = spool_max};
-
-	if (result_usage_fills_total(total, spool_max))
-		return everybody_waits(s, spool_max);
-	if (!result_usage_fills_owner(total, spool_max))
-		return room;
-	for (uint32_t i = 0; i < FULL_OWNERS_MAX; i++) {
-		const struct promised_cursor leader = find_majority(s, counted, i == 0);
-
-		if (!leader.results)
-			continue;
-		const uint32_t *owner = &leader.results->owner;
-
-		if (!result_usage_fills_owner(count_usage(s, counted, owner), spool_max))
-			continue;
-		const struct result_usage exempt = count_usage(s, COUNT_EXEMPT, owner);
-
-		room.full_owners[i] = leader.attempt.job;
-		room.exempt.bytes = max_u64(room.exempt.bytes, exempt.bytes);
-		room.exempt.count = (uint32_t)max_u64(room.exempt.count, exempt.count);
-	}
-	return room;
-}
-
-struct result_room promised_room(const struct spool *s, uint64_t spool_max)
-{
-	if (is_recovering(s) || may_hide_full_owner(s, spool_max))
-		return everybody_waits(s, spool_max);
-	struct result_room room = find_room(s, COUNT_FOR_QUOTA, spool_max);
-
-	if (result_room_blocks_jobs(room))
-		room.admits_dependents =
-			!result_room_blocks_jobs(find_room(s, COUNT_WITHOUT_INPUTS, spool_max));
-	return room;
-}
-
-static struct result_usage count_exempted(const struct spool *s)
-{
-	struct result_usage usage = {.bytes = s->promised.dormant_room,
-				     .count = retained_outputs_count(&s->promised.dormant)};
-
-	for (struct promised_cursor held = {.skips_dormant = true}; promised_next(s, &held);) {
-		if (held.results->delivery != DELIVERY_EXEMPT)
-			continue;
-		usage.bytes += promised_room_needed(held.disk_bytes);
-		usage.count++;
-	}
-	return usage;
-}
-
-/* Exempt archives never exceed the free space, and leave room for a full spool. */
-void promised_exempt_delivered(struct spool *s, uint64_t free_bytes, uint64_t spool_max,
-			       struct outbox *outbox)
-{
-	if (!s->has_counted_deliveries || free_bytes == 0 || free_bytes < spool_max)
-		return;
-	struct result_usage exempt = count_exempted(s);
-
-	s->has_counted_deliveries = false;
-	for (struct promised_cursor held = {.skips_dormant = true}; promised_next(s, &held);) {
-		if (held.results->delivery != DELIVERY_COUNTED)
-			continue;
-		if (exempt.count >= SPOOL_EXEMPT_MAX ||
-		    exempt.bytes + promised_room_needed(held.disk_bytes) > free_bytes) {
-			s->has_counted_deliveries = true;
-			continue;
-		}
-		held.results->delivery = DELIVERY_EXEMPT;
-		exempt.bytes += promised_room_needed(held.disk_bytes);
-		exempt.count++;
-		s->results_changed = true;
-		outbox_put_lazy(outbox, spool_path(held.attempt, SPOOL_DELIVERED_FILE).s,
-				BYTES(SPOOL_EXEMPT_TEXT), 0);
-	}
-	promised_outputs_move_dormant(&s->promised);
-}
-
-struct result_usage promised_usage(const struct spool *s)
-{
-	return count_usage(s, COUNT_ALL, NULL);
+	promised_add(s, entry, header);
 }
 
 /* --- Reads --- */
@@ -465,7 +243,7 @@ static void keep_for_dependent(struct spool *s, struct attempt attempt, uint64_t
 	if (result->state == RESULT_NONE || result->state == RESULT_RELEASED)
 		change_state(s, attempt, result, RESULT_PROMISED, outbox);
 	if (!entry)
-		promised_outputs_add(&s->promised, &output);
+		retained_outputs_add(&s->promised, &output);
 }
 
 /* NULL unless the attempt's archive is promised. */
@@ -476,15 +254,15 @@ static struct stored_result *find_promised_result(struct spool *s, struct attemp
 	return promised_find(s, attempt, &held) ? held.results : NULL;
 }
 
-void promised_mark_delivered(struct spool *s, struct attempt attempt, struct outbox *outbox)
+void promised_mark_received(struct spool *s, struct attempt attempt, struct outbox *outbox)
 {
 	struct stored_result *result = find_promised_result(s, attempt);
 
-	if (!result || result->delivery != DELIVERY_NONE)
+	if (!result || result->receipt != RECEIPT_NONE)
 		return;
-	result->delivery = DELIVERY_COUNTED;
-	s->has_counted_deliveries = s->has_new_delivery = true;
-	outbox_put_lazy(outbox, spool_path(attempt, SPOOL_DELIVERED_FILE).s, BYTES("\n"), 0);
+	result->receipt = RECEIPT_NEW;
+	s->results_changed = true;
+	outbox_put_lazy(outbox, spool_path(attempt, SPOOL_RECEIVED_FILE).s, BYTES("\n"), 0);
 }
 
 static void handle_download(struct spool *s, const struct output_request *request, size_t len,
@@ -497,7 +275,7 @@ static void handle_download(struct spool *s, const struct output_request *reques
 
 	if (!has_end)
 		return;
-	promised_mark_delivered(s, request->attempt, outbox);
+	promised_mark_received(s, request->attempt, outbox);
 	if (result->state == RESULT_PROMISED && !request->keeps_promise)
 		promised_set_state(s, request->attempt, RESULT_SENT, outbox);
 }
@@ -544,41 +322,34 @@ bool promised_find(struct spool *s, struct attempt attempt, struct promised_curs
 	*out = (struct promised_cursor){0};
 	if (entry)
 		return read_entry(out, entry);
-	const struct retained_output *output = promised_outputs_find(&s->promised, attempt);
+	const struct retained_output *output = retained_outputs_find(&s->promised, attempt);
 
 	if (output)
 		read_output(out, output);
 	return output != NULL;
 }
 
-static const struct retained_output *output_or_null(const struct retained_outputs *queue,
-						    uint32_t index)
-{
-	return index < queue->end - queue->first ? &queue->items[queue->first + index] : NULL;
-}
-
 bool promised_next(const struct spool *s, struct promised_cursor *cursor)
 {
-	const struct retained_output *active =
-		output_or_null(&s->promised.active, cursor->active_index);
-	const struct retained_output *dormant =
-		cursor->skips_dormant ? NULL
-				      : output_or_null(&s->promised.dormant, cursor->dormant_index);
-
-	if (dormant && (!active || dormant->ended_wall_us < active->ended_wall_us)) {
-		cursor->dormant_index++;
-		read_output(cursor, dormant);
-		return true;
-	}
-	if (active) {
-		cursor->active_index++;
-		read_output(cursor, active);
+	if (cursor->queue_index < retained_outputs_count(&s->promised)) {
+		read_output(cursor, retained_outputs_at(&s->promised, cursor->queue_index++));
 		return true;
 	}
 	while (cursor->table_index < s->count)
 		if (read_entry(cursor, s->entries[cursor->table_index++]))
 			return true;
 	return false;
+}
+
+struct promised_total promised_sum(const struct spool *s)
+{
+	struct promised_total total = {s->promised.bytes, retained_outputs_count(&s->promised)};
+
+	for (struct promised_cursor held = {.queue_index = total.count}; promised_next(s, &held);) {
+		total.bytes += held.disk_bytes;
+		total.count++;
+	}
+	return total;
 }
 
 void promised_list(const struct spool *s, struct buffer *jobs)

@@ -12,7 +12,6 @@
 #include "core/proto/rpc.h"
 #include "sched/state/schema_version.h"
 #include "sched/worker/internal.h"
-#include "sched/worker/unfetched.h"
 
 struct worker *worker_open(const struct worker_config *config, const struct disk_reader *disk,
 			   uint64_t now_us, char error[200])
@@ -230,7 +229,7 @@ static void send_attach(struct worker *w, const struct peer *to, struct outbox *
 	request->boot = w->boot;
 	memcpy(request->machine_boot, w->machine_boot, sizeof(request->machine_boot));
 	request->highest_fence = w->session.highest_fence;
-	w->result_checks.room = promised_room(&w->spool, w->spool_max);
+	w->result_checks.room = result_checks_measure_room(w);
 	request->result_room = w->result_checks.room;
 	/* UPGRADE_FROM(0.6.0): only its director reads holds_nothing. */
 	request->holds_nothing = result_checks_holds_nothing(w);

@@ -77,7 +77,7 @@ LIMITS = {
         "Output, on each worker":
             "TERM_S, RETAINED_OUTPUTS_MAX, LARGE_OUTPUTS_MAX, OUTPUT_TAIL_MAX, DISK_LOW_BYTES, SPOOL_FINISHED_MAX",
         "Quota for result files, on each worker":
-            "RESULTS_TOTAL_PERCENT, PROMISED_MAX, RESULTS_OWNER_PERCENT, PROMISED_PER_OWNER_MAX, SPOOL_EXEMPT_MAX",
+            "OWNER_SPOOL_PERCENT, OWNER_ATTEMPTS_MAX",
         "Unused uploads": "BLOB_EXPIRY_US / SECOND_US",
         "Job events for watchers": "JOB_EVENTS_MAX",
         "Audit log": "AUDIT_MAX",

@@ -68,32 +68,41 @@ static void count_dependent(struct sim *s, const struct user_job *job)
 	}
 }
 
-/* Results that are needed now were so at the assignment too, if their job had ended by then. */
+/* The owners and the admin. */
+#define USERS (OWNERS + 1)
+
+static uint32_t user_index(uint32_t uid)
+{
+	return uid == ADMIN_UID ? OWNERS : uid - FIRST_UID;
+}
+
+/* Results that are needed now were so at the assignment too, if their job had ended by then. The
+ * simulated disks report no free space, so all of them count, but inputs not against a dependent. */
 static void check_had_quota(struct sim *s, int number, const struct job *record)
 {
-	uint64_t own = 0, total = 0;
-	bool is_known_owner = false; /* the director looks for those with results once a second */
+	const bool is_dependent = history.jobs[number].input != MODEL_NO_INPUT;
+	uint64_t bytes[USERS] = {0}, total = 0;
+	uint32_t holders = 0;
 
 	for (int other = 0; other < history.job_count; other++) {
 		const struct user_job *job = &history.jobs[other];
 
-		if (history_verdict(s, other) != MODEL_NEEDED || job->may_be_copied ||
+		if (history_verdict(s, other) != MODEL_NEEDED ||
+		    (is_dependent && job->may_be_copied) ||
 		    WALL_BASE_US + job->ended_us + SECOND_US > record->assigned_us)
 			continue;
-		for (uint32_t i = 0; i < job->archive_count; i++) {
-			const uint64_t size = retention_archive_size(archive_job(job, i));
-
-			if (!id_equal(job->workers[i], record->worker))
-				continue;
-			total += size;
-			if (job->uid != history.jobs[number].uid)
-				continue;
-			own += size;
-			if (WALL_BASE_US + job->ended_us + 3 * SECOND_US < record->assigned_us)
-				is_known_owner = true;
-		}
+		for (uint32_t i = 0; i < job->archive_count; i++)
+			if (id_equal(job->workers[i], record->worker))
+				bytes[user_index(job->uid)] +=
+					retention_archive_size(archive_job(job, i));
 	}
-	if (own >= OWNER_QUOTA || (total >= TOTAL_QUOTA && is_known_owner))
+	for (uint32_t i = 0; i < USERS; i++) {
+		total += bytes[i];
+		holders += bytes[i] > 0;
+	}
+	const uint64_t own = bytes[user_index(history.jobs[number].uid)];
+
+	if (own >= OWNER_QUOTA || (total >= SPOOL_MAX && own * holders >= SPOOL_MAX))
 		history_fail(s, "new jobs wait while the quota is full", number,
 			     own >= OWNER_QUOTA ? "its owner's was" : "its worker's was");
 }
@@ -329,10 +338,8 @@ static struct held_bytes count_held_bytes(struct sim *s, const struct host *work
 	for (int number = 0; number < history.job_count; number++) {
 		const struct user_job *job = &history.jobs[number];
 		const enum model_verdict state = history_verdict(s, number);
-		const bool is_uncopied = state == MODEL_COPIED && history.has_small_store;
 
-		if ((job->uid == uid) != is_own || state == MODEL_CACHE ||
-		    (state == MODEL_COPIED && !is_uncopied))
+		if ((job->uid == uid) != is_own || state == MODEL_CACHE || state == MODEL_COPIED)
 			continue;
 		for (uint32_t i = 0; i < job->archive_count; i++) {
 			const struct id id = archive_job(job, i);
@@ -355,7 +362,7 @@ bool history_has_quota(struct sim *s, uint32_t uid)
 		const uint64_t own = count_held_bytes(s, worker, uid, true).max;
 		const uint64_t others = count_held_bytes(s, worker, uid, false).max;
 
-		if (own < OWNER_QUOTA && own + others < TOTAL_QUOTA)
+		if (own < OWNER_QUOTA && (own + others < SPOOL_MAX || own < SPOOL_MAX / USERS))
 			return true;
 	}
 	return false;
@@ -445,24 +452,6 @@ static bool names_owner(const char *text, uint32_t uid)
 	return strstr(text, name) || (uid == ADMIN_UID && strstr(text, "root"));
 }
 
-static bool names_owner_with_results(const struct sim *s, const struct problem *problem,
-				     uint32_t waiting_uid)
-{
-	const uint32_t uids[] = {ADMIN_UID, FIRST_UID, FIRST_UID + 1};
-
-	if (!may_hold_results(s, waiting_uid))
-		return false; /* nobody waits only for others' results */
-	if (strstr(problem->detail, "the owner's"))
-		return true;
-	for (size_t i = 0; i < sizeof(uids) / sizeof(*uids); i++) {
-		if (names_owner(problem->detail, uids[i]) && may_hold_results(s, uids[i])) {
-			events_seen[SEEN_NAMED_OTHER] += uids[i] != waiting_uid;
-			return true;
-		}
-	}
-	return false;
-}
-
 static bool is_wait_explained(struct sim *s, uint32_t uid)
 {
 	const struct host *director = check_director(s);
@@ -478,8 +467,7 @@ static bool is_wait_explained(struct sim *s, uint32_t uid)
 			continue;
 		if (problem->kind == PROBLEM_NO_WORKER)
 			return true;
-		if (problem->kind == PROBLEM_RESULTS_FULL &&
-		    names_owner_with_results(s, problem, uid)) {
+		if (problem->kind == PROBLEM_RESULTS_FULL && may_hold_results(s, uid)) {
 			events_seen[SEEN_NAMED]++;
 			return true;
 		}

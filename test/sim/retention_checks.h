@@ -14,7 +14,6 @@
 #define KEEP_S      400u
 #define SPOOL_MAX   (UINT64_C(2) << 20)
 #define OWNER_QUOTA (SPOOL_MAX * 70 / 100) /* on each worker */
-#define TOTAL_QUOTA (SPOOL_MAX * 90 / 100)
 #define ELEMENTS    2u
 /* The most that one attempt leaves in the spool. */
 #define OVERHEAD    (UINT64_C(20) << 10)
@@ -49,7 +48,6 @@
 	X(WAITED, "jobs that waited for a quota")                                                  \
 	X(RESUMED, "... and started later")                                                        \
 	X(NAMED, "checks: problems that name an owner who can make room")                          \
-	X(NAMED_OTHER, "... for another owner's job")                                              \
 	X(TERM_ENDED, "terms of plain downloads that ended")                                       \
 	X(EXPIRED, "results that expired unconfirmed")                                             \
 	X(DRAINED, "drains")                                                                       \
@@ -104,7 +102,7 @@ struct user_job {
 	bool has_ended, has_succeeded;
 	uint64_t ended_us;
 	struct id workers[ELEMENTS]; /* of its archives */
-	bool may_be_copied;          /* to the schedulers, which frees its worker's quota */
+	bool may_be_copied;          /* to the schedulers */
 	bool has_failed_dependent;
 	bool is_reported_replicated;
 	bool is_neglected; /* nobody uses it any more, so the checks follow it until it expires */

@@ -87,6 +87,8 @@ struct array_state {
 	/* The batch that prunes ended elements. Unlike other writes to the array's record, it does
 	 * not block new elements. */
 	uint64_t prune_token;
+	/* When pruning next looks behind a first element that is needed, on the monotonic clock. */
+	uint64_t next_search_us[ELEMENT_OUTCOME_COUNT];
 	struct job_list ready, changed, blocked; /* by enum element_wait */
 	/* `changed` is in order of falling priority. This has its last entry for each priority, and
 	 * is allocated with the first. */

@@ -57,7 +57,7 @@ struct worker_selector {
 	/* Of those. */
 	const struct worker_entry *largest;
 	int64_t least_cpu_percent, least_memory;
-	bool has_full_results, has_failed_prolog;
+	bool has_failed_prolog;
 };
 
 struct job_class {

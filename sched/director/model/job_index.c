@@ -194,6 +194,28 @@ static uint32_t round_up_to_seconds(uint64_t time_us)
 	return (uint32_t)min_u64(time_us / SECOND_US + (time_us % SECOND_US != 0), UINT32_MAX);
 }
 
+static uint32_t round_up_to_kib(uint64_t bytes)
+{
+	return (uint32_t)min_u64(bytes / 1024 + (bytes % 1024 != 0), UINT32_MAX);
+}
+
+static void copy_results_size(struct job_entry *entry, const struct job *job)
+{
+	struct result_source sources[STEPS_MAX];
+	uint64_t bytes = job->results.bytes;
+
+	/* The record has no size for an earlier attempt's archive, but that still counts as one. */
+	if (bytes == 0 && entry->results_fate != RESULTS_ABSENT &&
+	    result_sources_have_stand_in(job))
+		bytes = 1;
+	entry->results_kib = job_is_array(job) || job->is_step_view ? 0 : round_up_to_kib(bytes);
+	if (entry->results_kib == 0)
+		return;
+	entry->output_kib = round_up_to_kib(job->out_size + job->err_size);
+	entry->has_scattered_results = result_sources_list(job, sources) != 1 ||
+				       !id_equal(sources[0].worker, entry->worker_id);
+}
+
 static void copy_results(struct job_index *index, struct job_entry *entry, const struct job *job)
 {
 	const uint64_t moved_us =
@@ -210,6 +232,8 @@ static void copy_results(struct job_index *index, struct job_entry *entry, const
 	entry->results_until_s = round_up_to_seconds(job->results.until_us);
 	entry->recurs = job->spec.service[0] != '\0' || job->spec.calendar[0] != '\0';
 	entry->results_were_read = job->results.was_read;
+	entry->results_were_received = entry->results_were_received && entry->ended;
+	copy_results_size(entry, job);
 	if (entry->results_fate == RESULTS_ABSENT && !entry->has_unpacked)
 		return;
 	if (entry->ended)
@@ -315,7 +339,8 @@ static void copy_from_record(struct job_index *index, struct job_entry *entry,
 	entry->run_start_us = run_start_us(job);
 	entry->ended_us = job->ended_us;
 	entry->stale = worker && job->assigned_us < worker->registered_us;
-	if (!entry->parent && (entry->ended || job_is_array(job)))
+	if (!entry->parent &&
+	    (entry->ended || job_is_array(job) || job->results.bytes > 0 || entry->has_checkpoint))
 		entry->owner_hash = owner_key_hash(OWNER_OF(index->workers->map, job).key);
 	copy_results(index, entry, job);
 	record_run(index, entry, job);

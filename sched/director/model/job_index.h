@@ -66,7 +66,9 @@ struct job_entry {
 	uint32_t results_keep_s;  /* 0 if its workers did not say; TERM_S for KEEP_UNTIL_FETCHED */
 	uint32_t results_until_s; /* results.until_us, rounded up; UINT32_MAX for no term */
 	uint32_t record_size;     /* estimated, and only if it has results */
-	uint32_t owner_hash;      /* of an array or an ended job; see owner_key_hash() */
+	uint32_t owner_hash;  /* of an array, an ended job or one with files; owner_key_hash() */
+	uint32_t results_kib; /* results.bytes, rounded up; 0 for an array */
+	uint32_t output_kib;  /* of its last attempt, if it has results */
 	uint64_t pending_token;
 	struct pending_submit *pending_submit;
 	struct worker_entry *worker;
@@ -92,16 +94,18 @@ struct job_entry {
 	bool resolves_image; /* see ATTEMPT_RESOLVES_IMAGE */
 	bool owner_session_audited : 1; /* by this director */
 	bool replicate : 1, has_inputs : 1, has_moved_results : 1, has_checkpoint : 1;
-	unsigned results_fate : 2;  /* enum results_fate */
-	bool results_were_read : 1; /* results.was_read */
-	bool recurs : 1;            /* it is a run of a service or calendar entry */
-	bool has_unpacked : 1;      /* some result files could not be packed, and stay */
-	bool has_copy : 1;          /* its results have a needed copy record; for result_copies.c */
-	bool copy_queued : 1;       /* for result_copies.c */
-	unsigned copy_retry : 2;    /* enum copy_retry */
-	bool retry_wait_ended : 1;  /* for this attempt number */
-	bool has_vacated : 1;       /* see job_index_vacate() */
-	bool has_steps : 1;         /* more than one */
+	unsigned results_fate : 2;      /* enum results_fate */
+	bool results_were_read : 1;     /* results.was_read */
+	bool results_were_received : 1; /* by anybody, as their worker has told this director */
+	bool has_scattered_results : 1; /* they are not just one archive, on worker_id */
+	bool recurs : 1;                /* it is a run of a service or calendar entry */
+	bool has_unpacked : 1;          /* some result files could not be packed, and stay */
+	bool has_copy : 1;         /* its results have a needed copy record; for result_copies.c */
+	bool copy_queued : 1;      /* for result_copies.c */
+	unsigned copy_retry : 2;   /* enum copy_retry */
+	bool retry_wait_ended : 1; /* for this attempt number */
+	bool has_vacated : 1;      /* see job_index_vacate() */
+	bool has_steps : 1;        /* more than one */
 	bool has_affinity : 1;
 	unsigned name_hash : 7;
 	unsigned element_wait : 2;      /* enum element_wait */

@@ -20,7 +20,6 @@ struct owner_entry {
 	struct resource_total ordinary; /* those of `running` that are not preemptible */
 	uint32_t table_index;           /* as of the last snapshot */
 	int64_t longest_running_ms;     /* see window_note_running_jobs() */
-	bool may_use_full_workers;      /* it has no results on them; for result_quota.c */
 	struct share_account share;
 	struct failure_streaks streaks;
 	LIST_HEAD(, submitter) submitters;

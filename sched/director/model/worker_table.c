@@ -87,6 +87,7 @@ void worker_table_fini(struct worker_table *table)
 		free_entry(table->entries[i]);
 	free(table->entries);
 	free(table->full_records);
+	free(table->full_quotas.items);
 	*table = (struct worker_table){0};
 }
 

@@ -191,12 +191,9 @@ struct worker_entry {
 	enum lease_request_state lease_request;
 	TAILQ_ENTRY(worker_entry) lease_link;
 	uint32_t schema_version; /* highest version that the worker supports */
-	/* Its quota for results; see sched/proto/results/result_room.h. */
-	uint64_t spool_max;
-	bool results_are_full;
-	bool admits_dependents;
-	uint32_t full_owners[FULL_OWNERS_MAX]; /* hashes of their keys, or 0 */
-	struct result_usage exempt_results;    /* see struct result_room */
+	/* As in struct result_room. */
+	uint64_t spool_max, spool_free_bytes;
+	bool admits_all_results; /* UPGRADE_FROM(0.6.0): see quota_verdict_admits_all() */
 
 	/* Assigned jobs, maintained by the job index. */
 	LIST_HEAD(, job_entry) jobs;
@@ -222,7 +219,29 @@ struct worker_entry {
 	uint64_t gang_wait_us;       /* see gangs_task_ended(); 0 if it does not wait */
 };
 
-/* The records of one owner's promised results. */
+enum result_shortage {
+	SHORTAGE_NONE,
+	SHORTAGE_OWNER_QUOTA,
+	SHORTAGE_WORKER_QUOTA,
+	SHORTAGE_RECORDS,
+};
+
+/* An owner whose jobs get no room for their results on one worker. */
+struct full_quota {
+	struct id worker;
+	uint32_t owner_hash;
+	enum result_shortage shortage;
+	bool admits_dependents; /* it would not be full without the inputs */
+	bool is_mostly_checkpoints;
+};
+
+/* Starts as zero. */
+struct full_quotas {
+	struct full_quota *items; /* sorted by worker, then by owner */
+	uint32_t count, capacity;
+};
+
+/* The records of one owner's needed results. */
 struct owner_records {
 	uint32_t owner_hash;
 	uint64_t bytes, bytes_max;
@@ -246,7 +265,7 @@ struct worker_table {
 	/* Owners whose jobs get no worker if they save results. Sorted by hash. */
 	struct owner_records *full_records;
 	uint32_t full_record_count;
-	bool has_full_owner;  /* perhaps; see `full_owners` and `full_records` */
+	struct full_quotas full_quotas;
 	bool schedulers_only; /* distributed_execution = no */
 };
 

@@ -51,7 +51,7 @@ static void refresh_selector(const struct worker_table *table, struct worker_sel
 	filter_members(&selector->eligible, table, &req);
 	selector->largest = NULL;
 	selector->least_cpu_percent = selector->least_memory = INT64_MAX;
-	selector->has_full_results = selector->has_failed_prolog = false;
+	selector->has_failed_prolog = false;
 	WORKER_SET_FOREACH(i, selector->eligible.bits, selector->eligible.bits, table->count)
 	{
 		const struct worker_entry *worker = table->entries[i];
@@ -59,7 +59,6 @@ static void refresh_selector(const struct worker_table *table, struct worker_sel
 
 		selector->least_cpu_percent = MIN(selector->least_cpu_percent, all.cpu_percent);
 		selector->least_memory = MIN(selector->least_memory, all.memory);
-		selector->has_full_results |= worker->results_are_full;
 		selector->has_failed_prolog |= worker->refused_owner_count > 0;
 		if (worker_entry_has_capacity(worker) &&
 		    (!selector->largest ||
@@ -81,7 +80,7 @@ static bool needs_own(const struct fair_queue *queue, const struct job_flow *flo
 	const struct job_class *job_class = flow->job_class;
 
 	if (job_class->required_capabilities & NEEDS_RESULT_ROOM &&
-	    (queue->workers->has_full_owner || job_class->selector->has_full_results))
+	    (queue->workers->full_record_count > 0 || queue->workers->full_quotas.count > 0))
 		return true;
 	if (job_class->size.exclusive &&
 	    owner_has_size_limits(flow->owners, flow->submitter->owner))

@@ -1,4 +1,4 @@
-/* Compares a flow with what the workers have reported about their quotas for results. */
+/* Compares a flow with the quotas for results that are full. */
 #include "sched/director/placement/result_room.h"
 
 #include "core/base/grow.h"
@@ -15,6 +15,38 @@ const struct owner_records *result_room_find_full_records(const struct worker_ta
 	return NULL;
 }
 
+static int compare_quota(const struct full_quota *quota, struct id worker, uint32_t owner_hash)
+{
+	const int order = id_compare(&quota->worker, &worker);
+
+	if (order != 0)
+		return order;
+	return (quota->owner_hash > owner_hash) - (quota->owner_hash < owner_hash);
+}
+
+const struct full_quota *result_room_find_full_quota(const struct full_quotas *quotas,
+						     struct id worker, const struct job_flow *flow)
+{
+	const uint32_t hash = flow->submitter->owner->key_hash;
+	uint32_t i;
+
+	LOWER_BOUND(i, 0, quotas->count, compare_quota(&quotas->items[i], worker, hash) < 0);
+	if (i < quotas->count && compare_quota(&quotas->items[i], worker, hash) == 0)
+		return &quotas->items[i];
+	return NULL;
+}
+
+enum result_shortage result_room_check_quotas(const struct full_quotas *quotas, struct id worker,
+					      const struct job_flow *flow)
+{
+	const struct full_quota *quota = result_room_find_full_quota(quotas, worker, flow);
+	const bool is_dependent = flow->job_class->required_capabilities & NEEDS_ROOM_AS_DEPENDENT;
+
+	if (!quota || (is_dependent && quota->admits_dependents))
+		return SHORTAGE_NONE;
+	return quota->shortage;
+}
+
 enum result_shortage result_room_check(const struct worker_table *table,
 				       const struct worker_entry *worker,
 				       const struct job_flow *flow)
@@ -23,15 +55,7 @@ enum result_shortage result_room_check(const struct worker_table *table,
 		return SHORTAGE_NONE;
 	if (result_room_find_full_records(table, flow))
 		return SHORTAGE_RECORDS;
-	if (worker->admits_dependents &&
-	    (flow->job_class->required_capabilities & NEEDS_ROOM_AS_DEPENDENT))
-		return SHORTAGE_NONE;
-	if (worker->results_are_full && !flow->submitter->owner->may_use_full_workers)
-		return SHORTAGE_WORKER_QUOTA;
-	for (uint32_t i = 0; i < FULL_OWNERS_MAX; i++)
-		if (worker->full_owners[i] == flow->submitter->owner->key_hash)
-			return SHORTAGE_OWNER_QUOTA;
-	return SHORTAGE_NONE;
+	return result_room_check_quotas(&table->full_quotas, worker->id, flow);
 }
 
 const char *result_shortage_text(enum result_shortage shortage)
@@ -39,7 +63,7 @@ const char *result_shortage_text(enum result_shortage shortage)
 	static const char *const texts[] = {
 		[SHORTAGE_NONE] = "",
 		[SHORTAGE_OWNER_QUOTA] = "the owner's quota for results is full",
-		[SHORTAGE_WORKER_QUOTA] = "the quota for all results is full",
+		[SHORTAGE_WORKER_QUOTA] = "the owner's share of all results is full",
 		[SHORTAGE_RECORDS] =
 			"the owner's jobs with results fill their share of the cluster state",
 	};

@@ -1,19 +1,18 @@
 /* Whether a job that saves results has room for them: in its worker's quota
- * (sched/proto/results/result_room.h), and for its record in the state. */
+ * (sched/director/control/results/result_usage.h), and for its record in the state. */
 #pragma once
 
 #include "sched/director/model/fair_queue.h"
 
-enum result_shortage {
-	SHORTAGE_NONE,
-	SHORTAGE_OWNER_QUOTA,
-	SHORTAGE_WORKER_QUOTA,
-	SHORTAGE_RECORDS,
-};
-
 /* NULL unless the flow's owner has filled the quota for records. */
 const struct owner_records *result_room_find_full_records(const struct worker_table *table,
 							  const struct job_flow *flow);
+/* NULL unless the flow's owner has filled a quota on that worker. */
+const struct full_quota *result_room_find_full_quota(const struct full_quotas *quotas,
+						     struct id worker, const struct job_flow *flow);
+/* For a flow that saves results. */
+enum result_shortage result_room_check_quotas(const struct full_quotas *quotas, struct id worker,
+					      const struct job_flow *flow);
 /* A NULL flow stands for no job in particular, and has no shortage. */
 enum result_shortage result_room_check(const struct worker_table *table,
 				       const struct worker_entry *worker,

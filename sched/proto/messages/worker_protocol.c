@@ -32,8 +32,9 @@ CODEC_TABLE(attach_request, attach_request,
 	    FIELDS_IF_SET(FIELD_BOOL(lacks_keeper)),
 	    FIELDS_IF_SET(FIELDS_RESULT_ROOM(result_room)),
 	    FIELDS_IF_SET(FIELD_BOOL(joins_drained), FIELD_STR(name)),
-	    FIELDS_IF_SET(FIELDS_EXEMPT_RESULTS(result_room)),
-	    FIELDS_IF_SET(FIELD_BOOL(holds_nothing)));
+	    FIELDS_IF_SET(FIELDS_UNCOUNTED_RESULTS(result_room)),
+	    FIELDS_IF_SET(FIELD_BOOL(holds_nothing)),
+	    FIELDS_IF_SET(FIELDS_FREE_SPACE(result_room)));
 
 enum err attach_request_encode(const struct attach_request *request, struct buffer *out)
 {

@@ -183,7 +183,7 @@ struct attempt_report {
 	struct resource_usage usage;
 	/* For an attempt that was to save results. */
 	uint32_t results_keep_s; /* the worker's output_keep_s */
-	uint64_t results_bytes;  /* what they add to its quota */
+	uint64_t results_bytes;  /* with their directory, but without the output */
 	/* STARTED: the command has ended by itself, and ENDED follows once its files are saved. */
 	bool command_ended;
 	enum save_failure save_failure;

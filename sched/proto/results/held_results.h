@@ -4,10 +4,12 @@
  *   RPC_WORKER_RESULTS: worker_admin_request -> held_results, from the director's records. */
 #pragma once
 
+#include "core/base/id.h"
 #include "core/base/limits.h"
 #include "core/base/pack.h"
-#include "sched/proto/results/result_room.h"
 
+/* Of the jobs in one list. Wire format. */
+#define PROMISED_MAX              12000u
 #define HELD_DEFINITIONS_TEXT_MAX 160u
 
 /* Wire format. */

@@ -12,7 +12,8 @@ CODEC_TABLE(result_check, result_check,
 	    FIELD_ENUM(state, RESULT_STATE_COUNT),
 	    FIELD_U32(owner),
 	    FIELD_BOOL(is_input),
-	    FIELDS_IF_SET(FIELD_BOOL(is_unpacked), FIELD_BOOL(unused)));
+	    FIELDS_IF_SET(FIELD_BOOL(is_unpacked), FIELD_BOOL(unused)),
+	    FIELDS_IF_SET(FIELD_BOOL(was_received)));
 
 CODEC(result_checks,
       FIELDS_FENCE(fence),
@@ -22,7 +23,8 @@ CODEC(result_checks,
       FIELD_BOOL(is_answer),
       FIELD_ENUM(check_again, CHECK_SCOPE_COUNT),
       FIELDS_IF_SET(FIELD_BOOL(holds_nothing)),
-      FIELDS_IF_SET(FIELDS_EXEMPT_RESULTS(room)));
+      FIELDS_IF_SET(FIELDS_UNCOUNTED_RESULTS(room)),
+      FIELDS_IF_SET(FIELDS_FREE_SPACE(room)));
 
 uint32_t result_checks_hash_owner(const char *name)
 {

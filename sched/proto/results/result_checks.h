@@ -7,8 +7,7 @@
  * The director also sends states unasked, or has the worker check again. A lost frame only keeps an
  * archive for longer, because a worker checks all of them whenever it attaches.
  *
- * RESULT_SENT from the director changes no state. It says that the archive need not count towards the
- * quota, because it has a term or a dependent has received it. */
+ * RESULT_SENT from the director changes no state. It says that a dependent has received the archive. */
 #pragma once
 
 #include "sched/proto/messages/worker_protocol.h"
@@ -21,14 +20,13 @@ enum result_state {
 	RESULT_PROMISED, /* nothing evicts it */
 	RESULT_SENT,     /* likewise, but a client that cannot confirm has read all of it */
 	RESULT_RELEASED, /* it is evicted like output */
-	RESULT_REFUSED,  /* it has failed its attempt, and goes once the director knows that */
 	RESULT_STATE_COUNT,
 };
 
 /* The archives that a worker checks. Each includes those before it. Wire format. */
 enum check_scope {
 	CHECK_NOTHING,
-	CHECK_OVERDUE, /* sent, unpacked, older than output_keep_s, or of an unknown owner */
+	CHECK_OVERDUE, /* sent, unpacked, newly received, or older than output_keep_s */
 	CHECK_PROMISED,
 	CHECK_STORED,
 	CHECK_SCOPE_COUNT,
@@ -37,13 +35,13 @@ enum check_scope {
 struct result_check {
 	struct attempt attempt;
 	enum result_state state;
-	/* A hash, or 0 if it is unknown. A worker that recovers an attempt has no assignment to name
-	 * the owner, so the director's answer does. */
+	/* UPGRADE_FROM(0.6.0): leave these two empty. Its director corrects them for the worker's quota. */
 	uint32_t owner;
-	bool is_input;    /* a dependent needs it; in an answer, valid only with an owner */
+	bool is_input;
 	bool is_unpacked; /* from the worker: it has the files, but no archive */
 	/* UPGRADE_FROM(0.6.0): delete this. Its director reads `is_unpacked` only if it follows. */
 	bool unused;
+	bool was_received; /* from the worker: a client or dependent has read all of it */
 };
 
 struct result_checks {

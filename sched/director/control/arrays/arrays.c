@@ -22,6 +22,9 @@
 
 /* Records deleted per batch: about 2 ms of work, and more than a full window of batches can end. */
 #define PRUNE_BATCH_MAX 2048u
+/* After a search behind needed elements has found none to prune. */
+#define SEARCH_PAUSE_US             UINT64_C(10000000)
+#define SEARCH_PAUSE_PER_ELEMENT_US UINT64_C(100)
 /* The specs in the three histories of elements take at most half of the state together. */
 #define STATE_PER_HISTORY 6u
 
@@ -447,6 +450,13 @@ static void count_pruned(const struct director *d, const struct array_state *ele
 		progress->started_us = elements->started_us;
 }
 
+/* Whether the element may go before an older one that is needed. One that has saved nothing waits
+ * for its confirmation too, or the array's download would take it for lost. */
+static bool may_overtake(const struct director *d, const struct job_entry *entry)
+{
+	return results_are_released(d, entry);
+}
+
 /* Prune up to `max` of the oldest elements with this outcome. Returns NULL if none can go. */
 static struct pending_batch *prune_elements(struct director *d, struct array_state *elements,
 					    enum element_outcome kind, uint32_t max, bool is_purge)
@@ -454,7 +464,8 @@ static struct pending_batch *prune_elements(struct director *d, struct array_sta
 	struct job_list *list = &elements->ended[kind];
 	struct job_entry *pruned[PRUNE_BATCH_MAX];
 	uint32_t count = 0, skips_left = MIN(list->count, SWEEP_PER_TURN);
-	bool skips_index = false;
+	const bool searches = !is_purge && d->now_us >= elements->next_search_us[kind];
+	bool skips_index = false, has_passed_needed = false;
 	struct job array;
 
 	if (!elements->entry || !job_entry_is_committed(elements->entry) ||
@@ -462,10 +473,15 @@ static struct pending_batch *prune_elements(struct director *d, struct array_sta
 		return NULL;
 	array.progress.next_index = arrays_first_uncommitted(d, elements);
 	for (struct job_entry *entry = job_list_first(list), *next;
-	     entry && count < MIN(max, list->count) && !result_retention_needs_record(d, entry);
-	     entry = next) {
+	     entry && count < MIN(max, list->count); entry = next) {
 		next = job_list_next(entry);
-		if (may_prune(d, &array, entry, is_purge)) {
+		if (result_retention_needs_record(d, entry)) {
+			if (!searches)
+				break;
+			has_passed_needed = true;
+		} else if (has_passed_needed && !may_overtake(d, entry)) {
+			continue;
+		} else if (may_prune(d, &array, entry, is_purge)) {
 			pruned[count++] = entry;
 			skips_index = skips_index || needs_record(&array, entry);
 		} else if (kind == ELEMENT_UNSTARTED) {
@@ -476,6 +492,9 @@ static struct pending_batch *prune_elements(struct director *d, struct array_sta
 				break;
 		}
 	}
+	if (count == 0 && has_passed_needed)
+		elements->next_search_us[kind] =
+			d->now_us + SEARCH_PAUSE_US + list->count * SEARCH_PAUSE_PER_ELEMENT_US;
 	if (count == 0)
 		return NULL;
 	if (skips_index)
@@ -498,7 +517,10 @@ static struct pending_batch *prune_elements(struct director *d, struct array_sta
 static struct pending_batch *trim_array(struct director *d, struct array_state *elements,
 					enum element_outcome kind, uint64_t count)
 {
-	if (count == 0 || result_retention_needs_record(d, job_list_first(&elements->ended[kind])))
+	if (count == 0)
+		return NULL;
+	if (d->now_us < elements->next_search_us[kind] &&
+	    result_retention_needs_record(d, job_list_first(&elements->ended[kind])))
 		return NULL;
 	if (kind == ELEMENT_SUCCEEDED &&
 	    dependency_index_has_dependents(&d->jobs.inputs, elements->job))

@@ -8,26 +8,25 @@
 #include "core/base/grow.h"
 #include "core/base/minmax.h"
 #include "sched/director/control/context.h"
-#include "sched/director/control/results/checkpoints.h"
 #include "sched/director/control/results/file_need.h"
-#include "sched/director/control/results/result_originals.h"
-#include "sched/director/control/results/result_terms.h"
+#include "sched/director/control/results/result_usage.h"
 #include "sched/director/control/txn.h"
 #include "sched/director/placement/placement.h"
 #include "sched/director/placement/result_room.h"
-#include "sched/job/records/codec.h"
 
 /* In a state that is nearly full, the records of an owner's needed results may take a quarter of
  * the room that those of other owners leave. Other records leave the history by themselves, or belong
  * to jobs that must be able to run.
  *
  * Enough owners would fill the state that way, and every submission would be refused. So in its last
- * eighth, that quarter is for all owners together, and only those without such records are exempt. */
+ * eighth, that quarter is for all owners together, and only those without such records go on. */
 #define ROOM_PER_OWNER    4u
 #define STATE_PER_RESERVE 8u
 /* The pause grows with the number of jobs, so that the checks' share of the CPU does not. */
 #define PAUSE_US         UINT64_C(1000000)
 #define PAUSE_PER_JOB_US UINT64_C(20)
+/* The pause after a change that may have made room. */
+#define SHORT_PAUSE_PER_JOB_US UINT64_C(5)
 /* Large records could fill the state during one pause, so growth by this fraction of it ends one. */
 #define STATE_PER_CHECK 64u
 /* How long an array waits for a client that has gone silent. Its results do not expire meanwhile. */
@@ -36,82 +35,121 @@
 #define GATHERING_RENEWAL_US UINT64_C(60000000)
 
 #define REMEDY               "`job fetch` or `job delete-results` on those in `witan jobs --results` makes room"
-
-/* Of the results that count on a worker whose whole quota is full. */
-struct largest_result {
-	struct id worker, job;
-	uint64_t bytes;
-};
+#define CHECKPOINT_REMEDY                                                                          \
+	"failed jobs keep checkpoints there; `witan job archive` on those in `witan jobs "         \
+	"--results` makes room"
 
 struct result_quota_state {
-	struct largest_result *largest; /* sorted by worker */
-	uint32_t largest_count, largest_capacity;
-	uint64_t next_check_us;
+	/* As of the last check, plus the reports since. It may be too high. */
+	struct result_usage usage;
+	bool is_outdated; /* a job with files has changed since */
+	uint64_t checked_us, next_array_check_us;
 	uint64_t next_check_size; /* of the state */
-	bool has_shortage;        /* perhaps */
 };
+
+static bool has_shortage(const struct director *d)
+{
+	return d->workers.full_quotas.count > 0 || d->workers.full_record_count > 0;
+}
 
 /* --- The workers --- */
 
-static uint32_t hash_owner_of(const struct director *d, struct id id)
+/* The caller frees `items`. */
+static struct full_quotas list_full_quotas(const struct director *d,
+					   const struct result_usage *usage)
 {
-	const struct job_entry *entry = id_is_none(id) ? NULL : job_index_find(&d->jobs, id);
-	struct job job;
+	struct full_quotas full = {0};
 
-	if (!entry || txn_read_job(d, entry, &job) != OK)
-		return 0;
-	return owner_key_hash(OWNER_OF(d->map, &job).key);
+	for (uint32_t i = 0; i < d->workers.count; i++)
+		result_usage_list_full(usage, d->workers.entries[i], &full);
+	return full;
 }
 
-static void find_shortages(struct director *d)
+static bool full_quotas_equal(const struct full_quotas *a, const struct full_quotas *b)
 {
-	bool has_full_owner = d->workers.full_record_count > 0, has_full_worker = false;
+	if (a->count != b->count)
+		return false;
+	for (uint32_t i = 0; i < a->count; i++) {
+		const struct full_quota *x = &a->items[i], *y = &b->items[i];
 
-	for (uint32_t i = 0; i < d->workers.count; i++) {
-		const struct worker_entry *worker = d->workers.entries[i];
-
-		for (uint32_t k = 0; k < FULL_OWNERS_MAX; k++)
-			has_full_owner = has_full_owner || worker->full_owners[k] != 0;
-		has_full_worker = has_full_worker || worker->results_are_full;
+		if (!id_equal(x->worker, y->worker) || x->owner_hash != y->owner_hash ||
+		    x->shortage != y->shortage || x->admits_dependents != y->admits_dependents)
+			return false;
 	}
-	d->workers.has_full_owner = has_full_owner;
-	d->result_quota->has_shortage = has_full_worker || has_full_owner;
+	return true;
 }
 
-static void admit_owners_to_full_workers(struct director *d, bool admits)
+static void find_full_quotas(struct director *d)
 {
-	const struct owner_table *owners = &d->jobs.fair_queue.owners;
+	const struct full_quotas full = list_full_quotas(d, &d->result_quota->usage);
 
-	for (uint32_t i = 0; i < owners->count; i++)
-		owners->entries[i]->may_use_full_workers = admits;
+	if (!full_quotas_equal(&full, &d->workers.full_quotas))
+		d->workers.version++;
+	free(d->workers.full_quotas.items);
+	d->workers.full_quotas = full;
+}
+
+static bool has_full_quota(const struct director *d, struct id worker)
+{
+	for (uint32_t i = 0; i < d->workers.full_quotas.count; i++)
+		if (id_equal(d->workers.full_quotas.items[i].worker, worker))
+			return true;
+	return false;
+}
+
+/* Visits the other workers only if this one has or had a full quota. */
+static void review_worker(struct director *d, const struct worker_entry *worker)
+{
+	struct full_quotas full = {0};
+
+	result_usage_list_full(&d->result_quota->usage, worker, &full);
+	if (full.count > 0 || has_full_quota(d, worker->id))
+		find_full_quotas(d);
+	free(full.items);
+}
+
+static void count_usage(struct director *d)
+{
+	struct result_quota_state *state = d->result_quota;
+	const struct job_order *order = &d->jobs.order;
+
+	result_usage_fini(&state->usage);
+	for (uint32_t i = 0; i < order->count; i++)
+		if (order->slots[i].entry)
+			result_usage_add_job(&state->usage, d, order->slots[i].entry);
+	state->is_outdated = false;
+	find_full_quotas(d);
 }
 
 void result_quota_set_room(struct director *d, struct worker_entry *worker,
 			   const struct result_room *room)
 {
-	bool has_changed = worker->admits_dependents != room->admits_dependents;
-	bool is_full = room->is_full;
-
 	worker->spool_max = room->spool_max;
-	worker->exempt_results = room->exempt;
-	worker->admits_dependents = room->admits_dependents;
-	for (uint32_t i = 0; i < FULL_OWNERS_MAX; i++) {
-		const uint32_t hash = hash_owner_of(d, room->full_owners[i]);
+	worker->spool_free_bytes = room->free_bytes;
+	worker->admits_all_results = quota_verdict_admits_all(&room->verdict);
+	review_worker(d, worker);
+}
 
-		/* If the job's record is gone, the owner may be anybody. The worker's next check
-		 * releases that archive, and it then names another. */
-		is_full = is_full || (hash == 0 && !id_is_none(room->full_owners[i]));
-		has_changed = has_changed || hash != worker->full_owners[i];
-		worker->full_owners[i] = hash;
-	}
-	has_changed = has_changed || is_full != worker->results_are_full;
-	if (is_full && !worker->results_are_full) /* until the next check */
-		admit_owners_to_full_workers(d, false);
-	worker->results_are_full = is_full;
-	if (!has_changed)
+void result_quota_add_report(struct director *d, const struct job *job, struct id worker_id,
+			     const struct attempt_report *report)
+{
+	if (report->results_bytes == 0)
 		return;
-	find_shortages(d);
-	d->workers.version++;
+	const struct worker_entry *worker = worker_table_find(&d->workers, worker_id);
+
+	result_usage_add(&d->result_quota->usage, worker_id,
+			 owner_key_hash(OWNER_OF(d->map, job).key), USAGE_UNFETCHED,
+			 report->results_bytes);
+	d->result_quota->is_outdated = true;
+	if (worker)
+		review_worker(d, worker);
+}
+
+void result_quota_job_changed(struct director *d, const struct job_entry *entry)
+{
+	if (entry->results_kib > 0 || entry->results_fate != RESULTS_ABSENT || entry->has_inputs ||
+	    entry->had_checkpoint_holder)
+		d->result_quota->is_outdated = true;
 }
 
 /* --- The state --- */
@@ -138,16 +176,6 @@ static void add_record(struct record_tally *tally, const struct job_entry *entry
 	tally->bytes += entry->record_size;
 }
 
-/* Elements leave the history in order, so a needed one also keeps the confirmed ones behind it. */
-static bool is_kept_for_owner(const struct director *d, const struct job_entry *entry)
-{
-	const struct array_state *array = job_index_parent_array(&d->jobs, entry);
-
-	if (file_need(d, entry, FILE_RESULTS).for_owner)
-		return true;
-	return array && array->entry && file_need(d, array->entry, FILE_RESULTS).for_owner;
-}
-
 /* The caller frees `owners`. */
 static struct record_tally count_needed_records(const struct director *d)
 {
@@ -157,7 +185,7 @@ static struct record_tally count_needed_records(const struct director *d)
 	for (uint32_t i = 0; i < order->count; i++) {
 		const struct job_entry *entry = order->slots[i].entry;
 
-		if (entry && is_kept_for_owner(d, entry))
+		if (entry && file_need(d, entry, FILE_RESULTS).for_owner)
 			add_record(&tally, entry);
 	}
 	return tally;
@@ -207,112 +235,7 @@ static void find_full_records(struct director *d, bool is_state_nearly_full)
 		table->version++;
 }
 
-/* --- Workers whose whole quota is full --- */
-
-/* The position of the worker's item in `largest`, or where it belongs. */
-static uint32_t largest_position(const struct result_quota_state *state, struct id worker)
-{
-	uint32_t i;
-
-	LOWER_BOUND(i, 0, state->largest_count, id_compare(&state->largest[i].worker, &worker) < 0);
-	return i;
-}
-
-static void consider_as_largest(struct director *d, const struct job_entry *entry)
-{
-	struct result_quota_state *state = d->result_quota;
-	struct largest_result result = {.worker = entry->worker_id, .job = entry->id};
-	const uint32_t i = largest_position(state, result.worker);
-	/* Such results may be outside the quota, so any others come first. */
-	const bool may_not_count = result_terms_expect_no_fetch(d, entry) || entry->has_copy;
-	struct job job;
-
-	if (!may_not_count && txn_read_job(d, entry, &job) == OK)
-		result.bytes = job.results.bytes;
-	if (i == state->largest_count || !id_equal(state->largest[i].worker, result.worker)) {
-		GROW(state->largest, state->largest_capacity, state->largest_count + 1, 8);
-		INSERT_AT(state->largest, state->largest_count, i, result);
-	} else if (result.bytes > state->largest[i].bytes) {
-		state->largest[i] = result;
-	}
-}
-
-/* A worker also keeps a confirmed archive until the schedulers have its pinned copy. */
-static bool may_use_quota(const struct director *d, const struct job_entry *entry)
-{
-	const struct file_need need = file_need(d, entry, FILE_RESULTS);
-
-	return need.verdict == FILE_NEEDED || need.is_pinned || checkpoints_is_held(d, entry);
-}
-
-/* A job with several archives may have some on any worker. */
-static void find_results_on_full_workers(struct director *d, struct record_tally *holders)
-{
-	d->result_quota->largest_count = 0;
-	for (uint32_t i = 0; i < d->jobs.order.count; i++) {
-		const struct job_entry *entry = d->jobs.order.slots[i].entry;
-
-		if (!entry || !entry->ended || job_index_as_array(&d->jobs, entry))
-			continue;
-		const struct worker_entry *worker =
-			worker_table_find(&d->workers, entry->worker_id);
-		const bool is_full = worker && worker->results_are_full;
-
-		if ((!is_full && results_are_in_last_attempt(entry)) || !may_use_quota(d, entry))
-			continue;
-		add_record(holders, entry);
-		if (is_full)
-			consider_as_largest(d, entry);
-	}
-}
-
-static bool has_owner(const struct record_tally *tally, uint32_t hash)
-{
-	uint32_t i;
-
-	LOWER_BOUND(i, 0, tally->count, tally->owners[i].owner_hash < hash);
-	return i < tally->count && tally->owners[i].owner_hash == hash;
-}
-
-/* Results do not expire, so those of absent owners must not stop everybody for good. An owner who has
- * none on the full workers can still start jobs there, and go on by fetching their results. */
-static void check_full_workers(struct director *d)
-{
-	const struct owner_table *owners = &d->jobs.fair_queue.owners;
-	struct record_tally holders = {0};
-
-	if (!d->result_quota->has_shortage)
-		return;
-	find_results_on_full_workers(d, &holders);
-	for (uint32_t i = 0; i < owners->count; i++) {
-		struct owner_entry *owner = owners->entries[i];
-		const bool admits =
-			d->result_quota->largest_count > 0 && !has_owner(&holders, owner->key_hash);
-
-		if (admits != owner->may_use_full_workers)
-			d->workers.version++;
-		owner->may_use_full_workers = admits;
-	}
-	free(holders.owners);
-}
-
-/* Returns false if it is not known yet. */
-static bool read_largest(const struct director *d, const struct worker_entry *worker,
-			 struct job *out)
-{
-	const struct result_quota_state *state = d->result_quota;
-	const uint32_t i = largest_position(state, worker->id);
-
-	return i < state->largest_count && id_equal(state->largest[i].worker, worker->id) &&
-	       job_record_read(d->map, state->largest[i].job, out);
-}
-
 /* --- Waiting --- */
-
-static bool has_shortage(const struct director *d)
-{
-	return d->result_quota->has_shortage;
-}
 
 /* A worker that has no room for the flow, if too few others are in service. Otherwise NULL. */
 static const struct worker_entry *find_blocking_worker(const struct director *d,
@@ -340,26 +263,6 @@ static const struct worker_entry *find_blocking_worker(const struct director *d,
 	return usable < wanted ? full : NULL;
 }
 
-/* The results may all be other owners'. */
-static void describe_full_worker(const struct director *d, const struct worker_entry *worker,
-				 char out[REASON_TEXT_MAX])
-{
-	char name[NAME_MAX_LEN + 1], example[48] = "";
-	struct job job;
-
-	if (read_largest(d, worker, &job)) {
-		const struct owner owner = OWNER_OF(d->map, &job);
-
-		snprintf(example, sizeof(example), ", such as %.24s,",
-			 owner_text(d->map, &owner).s);
-	}
-	snprintf(out, REASON_TEXT_MAX,
-		 "%s on %.26s; their owners%.35s can fetch or delete those in `witan jobs "
-		 "--results`, or ask for more spool_max",
-		 result_shortage_text(SHORTAGE_WORKER_QUOTA), worker_entry_name(worker, name),
-		 example);
-}
-
 bool result_quota_wait_reason(const struct director *d, const struct job_flow *flow,
 			      char out[REASON_TEXT_MAX])
 {
@@ -372,8 +275,10 @@ bool result_quota_wait_reason(const struct director *d, const struct job_flow *f
 
 	if (shortage == SHORTAGE_RECORDS)
 		snprintf(out, REASON_TEXT_MAX, "%s; " REMEDY, result_shortage_text(shortage));
-	else if (shortage == SHORTAGE_WORKER_QUOTA)
-		describe_full_worker(d, worker, out);
+	else if (result_room_find_full_quota(&d->workers.full_quotas, worker->id, flow)
+			 ->is_mostly_checkpoints)
+		snprintf(out, REASON_TEXT_MAX, "%s on %.36s; " CHECKPOINT_REMEDY,
+			 result_shortage_text(shortage), worker_entry_name(worker, name));
 	else /* neither command frees the input of a job that waits */
 		snprintf(out, REASON_TEXT_MAX,
 			 "%s on %.36s; " REMEDY ", as does a larger spool_max",
@@ -383,37 +288,24 @@ bool result_quota_wait_reason(const struct director *d, const struct job_flow *f
 
 /* --- Arrays --- */
 
-static void add_element(const struct director *d, const struct job_entry *entry,
-			const struct worker_entry *worker, struct result_usage *usage)
-{
-	struct result_source sources[STEPS_MAX];
-	struct job job;
+/* What the elements of unfinished arrays keep for their owners. */
+struct array_usage {
+	struct record_tally records;
+	struct full_quotas full; /* those that their results alone would fill */
+};
 
-	if (!file_need(d, entry, FILE_RESULTS).for_owner)
-		return;
-	if (!worker) {
-		usage->bytes += entry->record_size;
-		return;
-	}
-	if (txn_read_job(d, entry, &job) != OK || job.results.bytes == 0)
-		return;
-	for (uint32_t i = result_sources_list(&job, sources); i-- > 0;) {
-		if (!id_equal(sources[i].worker, worker->id) ||
-		    original_will_be_replaced(d, entry, sources[i].attempt))
-			continue;
-		usage->bytes += job.results.bytes;
-		usage->count++;
-	}
-}
-
-/* Add what the array's elements keep on `worker`, or with NULL in the state. */
 static void add_array(const struct director *d, const struct array_state *array,
-		      const struct worker_entry *worker, struct result_usage *usage)
+		      struct record_tally *records, struct result_usage *results)
 {
-	for (uint32_t i = 0; i < RESULTS_ELEMENT_LISTS; i++)
+	for (uint32_t i = 0; i < RESULTS_ELEMENT_LISTS; i++) {
 		for (const struct job_entry *entry = job_list_first(results_element_list(array, i));
-		     entry; entry = job_list_next(entry))
-			add_element(d, entry, worker, usage);
+		     entry; entry = job_list_next(entry)) {
+			if (!file_need(d, entry, FILE_RESULTS).for_owner)
+				continue;
+			add_record(records, entry);
+			result_usage_add_job(results, d, entry);
+		}
+	}
 }
 
 /* Whether a client gathers the array, and has yet to confirm what it can of the ended elements. */
@@ -429,67 +321,47 @@ static bool awaits_gathering(const struct director *d, const struct array_state 
 	return array->awaited_end <= ended && d->now_us < array->awaited_us + GATHERING_SILENCE_US;
 }
 
-/* Of all unfinished arrays that do not await gathering, or only of one owner's. */
-static struct result_usage count_unfinished(const struct director *d,
-					    const struct owner_entry *owner,
-					    const struct worker_entry *worker)
+/* Leaves out those that await gathering. */
+static struct array_usage count_unfinished(const struct director *d)
 {
-	struct result_usage usage = {0};
+	struct array_usage usage = {0};
+	struct result_usage results = {0};
 
 	for (uint32_t i = 1; i < d->jobs.arrays.capacity; i++) {
 		const struct array_state *array = d->jobs.arrays.slots[i];
-		const struct job_flow *flow = array && array->entry ? array->entry->flow : NULL;
 
-		if (flow && (!owner || flow->submitter->owner == owner) &&
-		    !awaits_gathering(d, array))
-			add_array(d, array, worker, &usage);
+		if (array && array->entry && array->entry->flow && !awaits_gathering(d, array))
+			add_array(d, array, &usage.records, &results);
 	}
+	usage.full = list_full_quotas(d, &results);
+	result_usage_fini(&results);
 	return usage;
 }
 
 /* Whether downloading the ended jobs would still leave no room for the flow's records. */
-static bool is_state_filled_by_arrays(const struct director *d, const struct job_flow *flow)
+static bool is_state_filled_by_arrays(const struct director *d, const struct record_tally *arrays,
+				      const struct job_flow *flow)
 {
-	const struct owner_records *records = result_room_find_full_records(&d->workers, flow);
+	const struct owner_records *full = result_room_find_full_records(&d->workers, flow);
 
-	if (!records)
+	if (!full)
 		return false;
-	return count_unfinished(d, flow->submitter->owner, NULL).bytes >= records->bytes_max ||
-	       exceeds_shared_quota(d, count_unfinished(d, NULL, NULL).bytes);
-}
-
-/* The least that the arrays count towards the worker's quota: any of their results may be exempt. */
-static struct result_usage count_in_quota(const struct director *d, const struct owner_entry *owner,
-					  const struct worker_entry *worker)
-{
-	struct result_usage usage = count_unfinished(d, owner, worker);
-
-	usage.bytes -= min_u64(usage.bytes, worker->exempt_results.bytes);
-	usage.count -= (uint32_t)min_u64(usage.count, worker->exempt_results.count);
-	return usage;
-}
-
-/* Whether downloading the ended jobs would still leave no room for the flow's files on that worker. */
-static bool is_filled_by_arrays(const struct director *d, const struct worker_entry *worker,
-				const struct job_flow *flow)
-{
-	if (!worker->results_are_full && !worker->full_owners[0] && !worker->full_owners[1])
-		return false;
-	if (result_usage_fills_owner(count_in_quota(d, flow->submitter->owner, worker),
-				     worker->spool_max))
-		return true;
-	return worker->results_are_full &&
-	       result_usage_fills_total(count_in_quota(d, NULL, worker), worker->spool_max);
+	for (uint32_t i = 0; i < arrays->count; i++)
+		if (arrays->owners[i].owner_hash == full->owner_hash &&
+		    arrays->owners[i].bytes >= full->bytes_max)
+			return true;
+	return exceeds_shared_quota(d, arrays->bytes);
 }
 
 /* A worker that is out of service may return, and the array then continues there. */
-static bool would_wait_forever(const struct director *d, const struct job_flow *flow)
+static bool would_wait_forever(const struct director *d, const struct array_usage *arrays,
+			       const struct job_flow *flow)
 {
 	const struct placement_requirements req = placement_flow_requirements(&d->workers, flow);
 	const uint32_t wanted = req.need.size.nodes > 0 ? req.need.size.nodes : 1;
 	uint32_t usable = 0;
 
-	if (is_state_filled_by_arrays(d, flow))
+	if (is_state_filled_by_arrays(d, &arrays->records, flow))
 		return true;
 	for (uint32_t i = 0; i < req.group->member_count && usable < wanted; i++) {
 		const struct worker_entry *worker = req.group->members[i].worker;
@@ -500,8 +372,11 @@ static bool would_wait_forever(const struct director *d, const struct job_flow *
 		    !(worker->registered && worker->is_worker &&
 		      !worker_entry_is_attached(worker) && worker_entry_is_live(worker)))
 			continue;
-		usable += reject == PLACEMENT_OK || (reject == PLACEMENT_NO_RESULT_ROOM &&
-						     !is_filled_by_arrays(d, worker, flow));
+		const bool is_filled_by_arrays =
+			result_room_check_quotas(&arrays->full, worker->id, flow) != SHORTAGE_NONE;
+
+		usable += reject == PLACEMENT_OK ||
+			  (reject == PLACEMENT_NO_RESULT_ROOM && !is_filled_by_arrays);
 	}
 	return usable < wanted;
 }
@@ -515,20 +390,20 @@ static bool is_idle(const struct array_state *array)
 
 static bool holds_results(const struct director *d, const struct array_state *array)
 {
-	struct result_usage records = {0};
-
-	add_array(d, array, NULL, &records);
-	return records.bytes > 0;
+	for (uint32_t i = 0; i < RESULTS_ELEMENT_LISTS; i++)
+		for (const struct job_entry *entry = job_list_first(results_element_list(array, i));
+		     entry; entry = job_list_next(entry))
+			if (file_need(d, entry, FILE_RESULTS).for_owner)
+				return true;
+	return false;
 }
 
-static void fail_if_blocked(struct director *d, const struct array_state *array)
+static void fail_array(struct director *d, const struct array_state *array)
 {
 	char reason[JOB_REASON_MAX];
 	struct job job;
 
-	if (!is_idle(array) || !find_blocking_worker(d, array->entry->flow) ||
-	    !holds_results(d, array) || !would_wait_forever(d, array->entry->flow) ||
-	    txn_read_job(d, array->entry, &job) != OK)
+	if (txn_read_job(d, array->entry, &job) != OK)
 		return;
 	snprintf(reason, sizeof(reason),
 		 "its results fill the quota, which kept %" PRIu32
@@ -538,43 +413,75 @@ static void fail_if_blocked(struct director *d, const struct array_state *array)
 	(void)txn_stage_job(d, array->entry, &job);
 }
 
+static void fail_blocked_arrays(struct director *d)
+{
+	struct array_usage usage = {0};
+	bool is_counted = false;
+
+	for (uint32_t i = 1; i < d->jobs.arrays.capacity && txn_has_capacity(d); i++) {
+		const struct array_state *array = d->jobs.arrays.slots[i];
+
+		if (!is_idle(array) || !find_blocking_worker(d, array->entry->flow) ||
+		    !holds_results(d, array))
+			continue;
+		if (!is_counted)
+			usage = count_unfinished(d);
+		is_counted = true;
+		if (!would_wait_forever(d, &usage, array->entry->flow))
+			continue;
+		fail_array(d, array);
+		break; /* its owner can fetch it now, which may leave room for the others */
+	}
+	free(usage.records.owners);
+	free(usage.full.items);
+}
+
 /* --- Turns --- */
 
-static bool is_check_due(const struct director *d)
+static uint64_t next_check_us(const struct director *d)
 {
-	return d->now_us >= d->result_quota->next_check_us ||
-	       kv_size(d->map) >= d->result_quota->next_check_size;
+	const struct result_quota_state *state = d->result_quota;
+
+	if (state->is_outdated && d->workers.full_quotas.count > 0)
+		return state->checked_us + d->jobs.count * SHORT_PAUSE_PER_JOB_US;
+	return state->checked_us + PAUSE_US + d->jobs.count * PAUSE_PER_JOB_US;
 }
 
 void result_quota_turn(struct director *d, bool is_state_nearly_full)
 {
-	if (!(is_state_nearly_full || has_shortage(d)) || !is_check_due(d))
+	struct result_quota_state *state = d->result_quota;
+
+	if (!is_state_nearly_full && !has_shortage(d) && !state->is_outdated)
 		return;
-	d->result_quota->next_check_size = kv_size(d->map) + d->config.state_max / STATE_PER_CHECK;
-	d->result_quota->next_check_us = d->now_us + PAUSE_US + d->jobs.count * PAUSE_PER_JOB_US;
+	if (d->now_us < next_check_us(d) && kv_size(d->map) < state->next_check_size)
+		return;
+	state->next_check_size = kv_size(d->map) + d->config.state_max / STATE_PER_CHECK;
+	state->checked_us = d->now_us;
 	find_full_records(d, is_state_nearly_full);
-	find_shortages(d); /* a full worker may have been removed */
-	check_full_workers(d);
-	for (uint32_t i = 1; i < d->jobs.arrays.capacity && txn_has_capacity(d); i++)
-		fail_if_blocked(d, d->jobs.arrays.slots[i]);
+	count_usage(d);
+	if (has_shortage(d) && d->now_us >= state->next_array_check_us) {
+		state->next_array_check_us = d->now_us + PAUSE_US;
+		fail_blocked_arrays(d);
+	}
 }
 
 uint64_t result_quota_deadline_us(const struct director *d)
 {
-	return has_shortage(d) ? d->result_quota->next_check_us : UINT64_MAX;
+	return has_shortage(d) || d->result_quota->is_outdated ? next_check_us(d) : UINT64_MAX;
 }
 
 bool result_quota_may_have_shortage(const struct director *d)
 {
-	return d->result_quota->has_shortage;
+	return has_shortage(d);
 }
 
 static void result_quota_fini(struct director *d)
 {
-	free(d->result_quota->largest);
+	result_usage_fini(&d->result_quota->usage);
 }
 
 const struct director_module result_quota_module = {
 	.state = MODULE_STATE(result_quota),
 	.close = result_quota_fini,
+	.start = count_usage,
 };

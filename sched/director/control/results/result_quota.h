@@ -15,7 +15,12 @@ extern const struct director_module result_quota_module;
 /* Take what a worker has reported. */
 void result_quota_set_room(struct director *d, struct worker_entry *worker,
 			   const struct result_room *room);
-/* `is_state_nearly_full` lets the records of promised results count against their owners' quotas. */
+/* Count the results of an attempt whose end is being recorded, before another job takes its place. */
+void result_quota_add_report(struct director *d, const struct job *job, struct id worker,
+			     const struct attempt_report *report);
+/* Call after each commit of a job, and when the need for its files changes otherwise. */
+void result_quota_job_changed(struct director *d, const struct job_entry *entry);
+/* `is_state_nearly_full` lets the records of needed results count against their owners' quotas. */
 void result_quota_turn(struct director *d, bool is_state_nearly_full);
 uint64_t result_quota_deadline_us(const struct director *d);
 /* Returns false unless the flow's jobs wait for room for their results. */

@@ -16,7 +16,6 @@
 #include "sched/director/control/results/result_terms.h"
 #include "sched/director/control/role/failover.h"
 #include "sched/director/control/txn.h"
-#include "sched/director/control/workers/worker_command.h"
 #include "sched/job/records/attempt_history.h"
 #include "sched/proto/files/job_inputs.h"
 #include "sched/proto/results/result_checks.h"
@@ -289,22 +288,6 @@ static void send_states(struct director *d, const struct worker_entry *worker,
 		     ENCODE_BODY(d, result_checks_encode, states));
 }
 
-/* Fill in the answer's owner and `is_input`, unless the worker has both right. */
-static void add_details(const struct director *d, const struct result_check *check,
-			struct result_check *answer)
-{
-	const struct job_entry *entry = job_index_find(&d->jobs, check->attempt.job);
-	struct job job;
-
-	if (!entry)
-		return;
-	answer->is_input = file_need(d, entry, FILE_RESULTS).for_dependent;
-	if (check->owner == 0 && txn_read_job(d, entry, &job) == OK)
-		answer->owner = result_checks_hash_owner(worker_command_owner(&job).s);
-	else if (answer->is_input != check->is_input)
-		answer->owner = check->owner;
-}
-
 static void log_if_expired(struct director *d, const struct result_check *check,
 			   enum result_state next)
 {
@@ -319,13 +302,14 @@ static void log_if_expired(struct director *d, const struct result_check *check,
 			   id_text(entry->id).s);
 }
 
-static bool is_outside_quota(const struct director *d, const struct result_check *check)
+static void note_receipt(struct director *d, const struct result_check *check)
 {
-	const struct job_entry *entry = job_index_find(&d->jobs, check->attempt.job);
+	struct job_entry *entry = job_index_find(&d->jobs, check->attempt.job);
 
-	return entry && check->state == RESULT_PROMISED && !check->is_unpacked &&
-	       file_need(d, entry, FILE_RESULTS).for_owner &&
-	       result_terms_expect_no_fetch(d, entry);
+	if (!entry || !entry->ended || entry->results_were_received)
+		return;
+	entry->results_were_received = true;
+	result_quota_job_changed(d, entry);
 }
 
 void result_retention_handle_checks(struct director *d, const struct event *event)
@@ -343,10 +327,9 @@ void result_retention_handle_checks(struct director *d, const struct event *even
 					    .state = check_archive(d, worker, check)};
 
 		log_if_expired(d, check, next.state);
-		if (next.state == RESULT_PROMISED && is_outside_quota(d, check))
-			next.state = RESULT_SENT;
-		add_details(d, check, &next);
-		if (next.state != check->state || next.owner != 0)
+		if (next.state == RESULT_PROMISED && check->was_received)
+			note_receipt(d, check);
+		if (next.state != check->state)
 			answer.items[answer.count++] = next;
 	}
 	if (checks.count > 0)
@@ -506,7 +489,7 @@ static int compare_workers(const void *a, const void *b)
 	return id_compare(&x->worker, &y->worker);
 }
 
-static void send_deliveries(struct director *d, const struct source_list *list)
+static void send_receipts(struct director *d, const struct source_list *list)
 {
 	for (uint32_t i = 0; i < list->count;) {
 		const struct id id = list->items[i].worker;
@@ -523,7 +506,7 @@ static void send_deliveries(struct director *d, const struct source_list *list)
 }
 
 /* A dependent receives whole archives, even if it takes only some files. Their workers cannot tell. */
-static void notify_of_delivery(struct director *d, const struct job_entry *entry)
+static void notify_of_receipt(struct director *d, const struct job_entry *entry)
 {
 	const struct array_state *array = job_index_as_array(&d->jobs, entry);
 	struct source_list list = {0};
@@ -535,7 +518,7 @@ static void notify_of_delivery(struct director *d, const struct job_entry *entry
 		add_originals(d, entry, &list);
 	if (list.count > 0)
 		qsort(list.items, list.count, sizeof(*list.items), compare_workers);
-	send_deliveries(d, &list);
+	send_receipts(d, &list);
 	free(list.items);
 }
 
@@ -563,7 +546,7 @@ static bool release_input(struct director *d, const struct job *dependent,
 	    strcmp(OWNER_OF(d->map, &job).key, OWNER_OF(d->map, dependent).key) == 0)
 		(void)result_retention_stage(d, entry, &job, RESULTS_CONFIRMED);
 	else
-		notify_of_delivery(d, entry);
+		notify_of_receipt(d, entry);
 	return true;
 }
 

@@ -17,6 +17,7 @@
 #include "sched/director/control/queue/retry_waits.h"
 #include "sched/director/control/results/checkpoints.h"
 #include "sched/director/control/results/result_copies.h"
+#include "sched/director/control/results/result_quota.h"
 #include "sched/director/control/results/result_retention.h"
 #include "sched/director/control/role/schema_upgrade.h"
 #include "sched/director/control/workers/failing_workers.h"
@@ -102,8 +103,10 @@ static void record_task_results(struct director *d, struct job_entry *root, stru
 				const struct attempt_report *reports, const struct peer *peers,
 				uint32_t count)
 {
-	for (uint32_t i = 0; i < count; i++)
+	for (uint32_t i = 0; i < count; i++) {
 		result_retention_record_report(job, &reports[i]);
+		result_quota_add_report(d, job, peers[i].id, &reports[i]);
+	}
 	struct pending_batch *batch = gangs_record_results(d, root, job, reports, count);
 
 	for (uint32_t i = 0; i < count; i++)
@@ -137,6 +140,7 @@ static void record_result(struct director *d, struct job_entry *entry,
 			slot_limits_count_neighbours(entry) == 0;
 	job.failed_trial = failing_workers_observe(d, entry, &job, report);
 	result_retention_record_report(&job, report);
+	result_quota_add_report(d, &job, peer->id, report);
 	retry_waits_observe_end(entry, may_seek_room(&job, report));
 	if (may_seek_room(&job, report) && failing_workers_add_refuser(d, entry, &job)) {
 		job_requeue(&job, report->reason);
@@ -179,6 +183,7 @@ static void record_drained(struct director *d, struct job_entry *entry,
 	if (txn_read_job(d, entry, &job) != OK)
 		return;
 	result_retention_record_report(&job, report);
+	result_quota_add_report(d, &job, peer->id, report);
 	if (started) {
 		job_attempts_count_loss(d, &job, ATTEMPT_DRAINED);
 		job_mark_drained(&job, report, reason, txn_stamp(d), &d->scratch.step_results);

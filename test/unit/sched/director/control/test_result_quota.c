@@ -1,4 +1,4 @@
-/* The records of promised results stay in a state that is nearly full, and make new jobs wait. */
+/* The records of needed results stay in a state that is nearly full, and make new jobs wait. */
 #include "sched/api/files.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/queue/wait_reason.h"

@@ -80,62 +80,11 @@ static void delete_results(struct world *w, struct id job)
 	(void)ask(w, RPC_RESULTS_DELETE, 1000, results_release_request_encode(&request, &b), &b);
 }
 
-static void report_room(struct world *w, struct result_room room)
-{
-	const struct result_checks checks = {.room = room};
-	struct buffer b;
-
-	buffer_init(&b, FRAME_MAX);
-	fake_say(w, &w->worker[0], FRAME_RESULT_CHECKS, result_checks_encode(&checks, &b), &b);
-	world_pump(w);
-}
-
-static void fill_quota(struct world *w)
-{
-	report_room(w, (struct result_room){.spool_max = 1u << 20, .is_full = true});
-}
-
 static enum results_fate fate_of(const struct world *w, struct id job)
 {
 	const struct director *d = w->director[1];
 
 	return results_fate(d, job_index_find(&d->jobs, job));
-}
-
-/* Nobody could make room: the results of a job that has not ended cannot be fetched or deleted. */
-static void a_retry_does_not_wait_for_the_quota_that_its_job_fills(void **state)
-{
-	struct world *w = *state;
-	const struct job_step step = {.name = "a", .command = BYTES("\x91\xa4true"), .retries = 1};
-	AUTO_BUFFER steps = BUFFER_INIT(JOB_SIZE_MAX);
-
-	assert_int_equal(job_steps_encode(&step, 1, &steps), OK);
-	const struct id job = submit_spec(w, (struct job_spec){.steps = buffer_bytes(&steps)});
-
-	fill_quota(w);
-	const struct id new_job = submit_spec(w, (struct job_spec){0});
-
-	end_job(w, 0, job, 1);
-	pass_seconds(w, 1);
-	assert_int_equal(look(w, job).state, JOB_EXECUTING);
-	end_job(w, 0, job, 1);
-	assert_int_equal(look(w, job).state, JOB_FAILED);
-	act_on(w, job, JOB_ACTION_RETRY);
-	assert_int_equal(look(w, job).state, JOB_EXECUTING);
-	end_job(w, 0, job, 0);
-	assert_int_equal(look(w, new_job).state, JOB_QUEUED);
-}
-
-static void a_quota_stays_full_if_the_job_that_names_its_owner_is_gone(void **state)
-{
-	struct world *w = *state;
-
-	report_room(w, (struct result_room){.spool_max = 1u << 20, .full_owners = {world_id(7)}});
-	const struct id job = submit_spec(w, (struct job_spec){0});
-
-	assert_int_equal(look(w, job).state, JOB_QUEUED);
-	report_room(w, (struct result_room){.spool_max = 1u << 20});
-	assert_int_equal(look(w, job).state, JOB_EXECUTING);
 }
 
 static void a_skipped_dependent_confirms_nothing(void **state)
@@ -289,12 +238,6 @@ static void an_attempt_does_not_inherit_the_report_of_the_last(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test_setup_teardown(
-			a_retry_does_not_wait_for_the_quota_that_its_job_fills, open_world,
-			close_world),
-		cmocka_unit_test_setup_teardown(
-			a_quota_stays_full_if_the_job_that_names_its_owner_is_gone, open_world,
-			close_world),
 		cmocka_unit_test_setup_teardown(a_skipped_dependent_confirms_nothing, open_world,
 						close_world),
 		cmocka_unit_test_setup_teardown(
