@@ -345,7 +345,8 @@ deb: writable
 	$(if $(DEB_OBJECTS),$(Q)mkdir -p build/deb/witan/build/release && cd $(DEB_OBJECTS) && \
 		cp -R flags $(CURDIR)/build/deb/witan/build/release && \
 		find $(FOLDERS) -name '*.o' -exec cp --parents -t $(CURDIR)/build/deb/witan/build/release {} +)
-	$(Q)cd build/deb/witan && env -u MAKEFLAGS -u MAKELEVEL dpkg-buildpackage --build=binary --no-sign $(if $(DEB_OBJECTS),--no-pre-clean)
+	$(Q)cd build/deb/witan && env -u MAKEFLAGS -u MAKELEVEL dpkg-buildpackage --build=binary --no-sign \
+		--build-profiles=pkg.witan.own-compiler $(if $(DEB_OBJECTS),--no-pre-clean)
 	$(Q)cp build/deb/witan_*.deb build/deb/witan-slurm_*.deb build/ && ls build/witan*.deb
 
 dist dist-binaries: writable

@@ -1,7 +1,7 @@
 """Follows the Kubernetes example's Dockerfile in a chroot."""
 import shutil
 
-from release import copy_tree
+from release import add_micromamba, copy_tree
 from support import TOP
 
 EXAMPLE = TOP / "conf/examples/kubernetes"
@@ -22,6 +22,8 @@ def build_stage(release, name, instructions, build):
                 root.root(line.removeprefix("RUN "))
             case ["COPY", ".", target]:
                 copy_tree(root.path / target.lstrip("/"))
+            case ["COPY", "--from=mambaorg/micromamba:2", "/bin/micromamba", "/usr/bin/"]:
+                add_micromamba(root)
             case ["COPY", "--from=build", pattern, target]:
                 package, = build.path.glob(pattern.lstrip("/")) if build else [release.package]
                 shutil.copy(package, root.path / target.lstrip("/"))

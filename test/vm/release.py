@@ -2,18 +2,21 @@
 
     base        apt only, like a container image
       system    plus kernel, systemd and a user with sudo
-        builder plus git, make and a clone in which the quick start has built the package
-          source  plus this version and the previous one, built for `make install`
+        compiler  plus GCC 16, installed as the manual says
+          builder plus git, make and a clone in which the quick start has built the package
+            source  plus this version and the previous one, built for `make install`; without GCC 16
         stock   plus the package file and its declared dependencies, since the VMs have no outside network
           upgradable  plus the package file of the previous release, in ~/previous
 """
 import functools
 import hashlib
 import os
+import shlex
 import shutil
+from pathlib import Path
 
 from rootfs import Rootfs, host
-from support import TOP, USER, quick_start
+from support import TOP, USER, expect, quick_start
 
 CODENAMES = {12: "bookworm", 13: "trixie"}
 PREVIOUS = (TOP / "test/lab/previous").read_text().split()[-1]
@@ -21,6 +24,8 @@ PREVIOUS = (TOP / "test/lab/previous").read_text().split()[-1]
 KERNEL_TESTS = [f"build/release/test/unit/sched/keeper/os/test_{name}" for name in
                 ("keeper_process", "keeper_tree", "exec", "output_pump", "dir_pool", "self_test_run")]
 GIT = ["git", "-C", TOP]
+# The previous release is built as its users built it, with the distribution's compiler.
+STOCK_CC = "CC=/usr/bin/gcc"
 
 
 def tracked_files():
@@ -33,6 +38,20 @@ def copy_tree(target):
     for name in tracked_files():
         (target / name).parent.mkdir(parents=True, exist_ok=True)
         shutil.copy(TOP / name, target / name)
+
+
+def gcc_recipe():
+    """The manual's two commands: one installs GCC 16, and the other puts it on the PATH."""
+    manual = (TOP / "conf/guide/installation.md").read_text()
+    return expect(manual, r"^    (conf/install-gcc .*)\n    (export PATH=.*)$").groups()
+
+
+def add_micromamba(root):
+    """This machine's program. It must trust this machine's own authorities too, in case a proxy is on its way."""
+    shutil.copy(shutil.which("micromamba"), root.path / "usr/bin")
+    authorities = "usr/local/share/ca-certificates"
+    if Path("/", authorities).is_dir():
+        shutil.copytree(Path("/", authorities), root.path / authorities, dirs_exist_ok=True)
 
 
 def digest(names):
@@ -63,7 +82,8 @@ class Release:
         self.logs = self.directory / "logs" / run_name
         shutil.rmtree(self.logs, ignore_errors=True)
         self.logs.mkdir(parents=True)
-        self.recipe_digest = digest(["test/vm/release.py", "test/vm/guest-shell", "test/vm/guest-shell.service"])
+        self.recipe_digest = digest(["test/vm/release.py", "test/vm/guest-shell", "test/vm/guest-shell.service",
+                                     "conf/install-gcc"]) + " ".join(gcc_recipe())
         self.source_digest = digest(name for name in tracked_files() if not name.startswith("test/vm/"))
 
     def rootfs(self, name):
@@ -90,9 +110,19 @@ class Release:
             rm -f /etc/hostname /var/lib/dbus/machine-id
             systemctl enable guest-shell.service""")
 
-    def clone_into(self, root):
-        """Make `root` a new user's machine, with a clone in ~/witan."""
+    @cached(uses_source=False)
+    def compiler(self, root):
         root.copy_from(self.system)
+        add_micromamba(root)
+        root.install("ca-certificates")
+        host("install", "-D", "-t", root.path / "srv/recipe/conf", TOP / "conf/install-gcc")
+        install, set_path = gcc_recipe()
+        root.run(f"cd /srv/recipe && {install}")
+        root.run(f"echo {shlex.quote(set_path)} >>.profile")
+
+    def clone_into(self, root):
+        """Make `root` a new user's machine, with GCC 16 and a clone in ~/witan."""
+        root.copy_from(self.compiler)
         root.install("git make")
         copy_tree(root.path / "srv/witan")
         root.root(f"chown -R {USER}: /srv/witan")
@@ -132,7 +162,7 @@ class Release:
         scratch.remove()
         scratch.copy_from(self.builder)
         host(*GIT, "archive", "--prefix=previous/", "-o", scratch.path / "srv/previous.tar", PREVIOUS)
-        scratch.run("tar -xf /srv/previous.tar && cd previous && make deb")
+        scratch.run(f"tar -xf /srv/previous.tar && cd previous && {STOCK_CC} make deb")
         package, = (scratch.path / f"home/{USER}/previous/build").glob("witan_*.deb")
         root.run("mkdir previous")
         shutil.copy(package, root.path / f"home/{USER}/previous")
@@ -145,6 +175,7 @@ class Release:
         self.add_dependencies(root)
         host(*GIT, "archive", "--prefix=previous/", "-o", root.path / "srv/previous.tar", PREVIOUS)
         root.run("tar -xf /srv/previous.tar")
-        root.run("make -C previous -j$(nproc) MODE=release CFLAGS='-g0 -w'")
-        root.run("cd witan && sudo make -j$(nproc) install DESTDIR=/srv/staged")
+        root.run(f"{STOCK_CC} make -C previous -j$(nproc) MODE=release CFLAGS='-g0 -w'")
+        root.run('cd witan && sudo env PATH="$PATH" make -j$(nproc) install DESTDIR=/srv/staged')
         root.run(f"make -C witan -j$(nproc) MODE=release {' '.join(KERNEL_TESTS)}")
+        root.run("rm -r gcc-16")

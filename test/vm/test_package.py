@@ -1,5 +1,6 @@
 """The build and the package, as a new user gets them. In a chroot: a VM without KVM compiles too slowly."""
 import contextlib
+import re
 
 from support import expect, full_only
 
@@ -21,6 +22,15 @@ def test_package_has_units_man_pages_and_completion(release):
         expect(contents, f"/{name}$")
     page = release.builder.run("man -l witan/build/deb/witan/debian/witan/usr/share/man/man5/witan.conf.5.gz")
     expect(page, r"^ +private_port = 8081$")
+
+
+def test_programs_need_nothing_of_the_compilers(release):
+    for package in "witan", "witan-slurm":
+        programs = f"witan/build/deb/witan/debian/{package}/usr/bin/witan*"
+        dynamic = release.builder.run(f"readelf --dynamic {programs}")
+        expect(dynamic, r"\(NEEDED\).*\[libc\.so")
+        assert not re.search(r"RPATH|RUNPATH|libgcc|libatomic", dynamic), dynamic
+        release.builder.run(f"grep -l gcc-16 {programs}", code=1)
 
 
 def test_build_leaves_the_checkout_clean(release):
@@ -47,10 +57,12 @@ def test_package_is_refused_until_the_archive_is_uninstalled(release):
 def test_fresh_machine_is_told_what_to_install_and_runs_the_demo(release):
     fresh = release.rootfs("fresh")
     release.clone_into(fresh)
+    # sudo's PATH has no GCC 16.
     expect(fresh.run("cd witan && sudo make install", code=2),
-           r"\A.*missing cc .*sudo apt-get install --no-install-recommends gcc .*\Z")
+           r"\A.*missing cc>=16 .*conf/guide/installation\.md.*sudo apt-get install --no-install-recommends gcc .*\Z")
     fresh.run("cd witan && make demo")
-    fresh.root("test ! -e /usr/bin/clang && test ! -e /usr/include/cmocka.h")
+    fresh.root("test ! -e /usr/bin/gcc && test ! -e /usr/bin/clang && test ! -e /usr/include/cmocka.h")
+    fresh.run("cd witan && sudo make install DESTDIR=/srv/staged")
     fresh.root("apt-get remove -y libsodium-dev")
     expect(fresh.run("cd witan && make", code=2), r"\A.*missing libsodium; .*libsodium-dev.*\Z")
     fresh.remove()
