@@ -1,6 +1,7 @@
 /* Users store uploads and results, and never release them. Machines leave, several at once and during
  * failovers, or crash and are removed. A machine is destroyed as soon as witan lets it go, and the new
- * one may come late or have no room. The checks read only the disks:
+ * one may come late or have no room. Disks fill up meanwhile. In even seeds, the cluster begins at the
+ * oldest state level, and is upgraded one machine at a time. The checks read only the disks:
  *
  *  1. A needed file is always on some disk, and at the end it is intact.
  *  2. While the director reports a tolerance of 1, each upload is on two disks.
@@ -13,6 +14,7 @@
 #include "core/base/must.h"
 #include "net/node/file_transfer.h"
 #include "sched/proto/exec/spool_path.h"
+#include "sched/state/schema_version.h"
 #include "test/sim/database.h"
 #include "test/sim/file_checks.h"
 #include "test/sim/retention_client.h"
@@ -27,6 +29,7 @@
 #define NO_ROOM     1000u /* as files_max */
 #define TICK_US     (SECOND_US / 10)
 #define WAIT_US     (120 * SECOND_US)
+#define FULL_MAX_US (45 * SECOND_US)
 #define NEVER_US    (UINT64_C(365) * 86400 * SECOND_US)
 
 struct needed_file {
@@ -40,6 +43,9 @@ struct run {
 	struct rng rng;
 	struct needed_file files[FILES_MAX];
 	uint32_t file_count;
+	struct host *full_host; /* or NULL */
+	uint64_t full_until_us;
+	uint32_t upgraded_count; /* of the hosts, in their order */
 	uint32_t left_count, stayed_count, removed_count, refused_count;
 };
 
@@ -105,6 +111,8 @@ static bool are_schedulers_known(const struct run *r)
 	for (uint32_t i = 0; i < store.member_count; i++) {
 		const struct host *h = host_of_id(r->s, store.members[i].node);
 
+		if (!h && !store.members[i].votes)
+			continue; /* a learner stays listed if the leader failed while it left */
 		if (!h || !h->node)
 			return false;
 	}
@@ -128,12 +136,21 @@ static void check_files(struct run *r)
 	}
 }
 
+static void free_disk(struct run *r)
+{
+	if (r->full_host)
+		disk_full(r->full_host, false);
+	r->full_host = NULL;
+}
+
 static void pass_time(struct run *r, uint64_t duration_us)
 {
 	for (const uint64_t end_us = r->s->now_us + duration_us;
 	     r->s->now_us < end_us && !r->s->broken;) {
 		(void)sim_run(r->s, r->s->now_us + TICK_US);
 		check_files(r);
+		if (r->s->now_us >= r->full_until_us)
+			free_disk(r);
 	}
 }
 
@@ -220,6 +237,23 @@ static void restart(struct run *r, struct host *h)
 	host_start(r->s, h);
 }
 
+static void fill_disk(struct run *r)
+{
+	free_disk(r);
+	r->full_host = any_host(r, 0, SCHEDULERS + WORKERS);
+	r->full_until_us = r->s->now_us + rng_below(&r->rng, FULL_MAX_US);
+	disk_full(r->full_host, true);
+}
+
+static void upgrade_next_host(struct run *r)
+{
+	struct host *h = &r->s->host[r->upgraded_count++];
+
+	h->level = 0;
+	restart(r, h);
+	await_whole_cluster(r);
+}
+
 static bool is_any_leaving(const struct run *r)
 {
 	for (uint32_t i = 0; i < HOSTS; i++)
@@ -256,11 +290,13 @@ static uint32_t choose_first_to_leave(struct run *r)
 	return (uint32_t)rng_below(&r->rng, SCHEDULERS);
 }
 
-/* Only one scheduler leaves if the director fails too, or the quorum could be lost for good. */
+/* Only one scheduler leaves if the director or a scheduler's disk fails too, or the quorum could be lost
+ * for good. */
 static void leave_together(struct run *r)
 {
 	const uint32_t first = choose_first_to_leave(r);
 	const bool has_failover = one_in(r, 3);
+	const bool has_full_scheduler = r->full_host && is_scheduler(r->full_host);
 	uint32_t count = 1;
 
 	if (one_in(r, 2)) {
@@ -273,7 +309,7 @@ static void leave_together(struct run *r)
 
 	if (has_failover && director && director != &r->s->host[first]) {
 		restart(r, director);
-	} else if (!has_failover) {
+	} else if (!has_failover && !has_full_scheduler) {
 		leave(r->s, &r->s->host[(first + 1) % SCHEDULERS]);
 		count++;
 	}
@@ -284,6 +320,7 @@ static void crash_and_remove(struct run *r, struct host *h)
 {
 	host_kill(r->s, h);
 	pass_time(r, 20 * SECOND_US);
+	free_disk(r); /* or there may be no quorum */
 	if (retention_client_administer(r->s, h, "remove", false)) {
 		r->removed_count++;
 		replace_machine(r, h, one_in(r, 2));
@@ -312,10 +349,15 @@ static void run_round(struct run *r)
 	if (r->s->broken)
 		return;
 	if (one_in(r, 3))
+		fill_disk(r);
+	if (one_in(r, 3))
 		crash_and_remove(r, one_in(r, 2) ? worker : any_host(r, 0, SCHEDULERS));
 	else
 		leave_together(r);
+	free_disk(r);
 	await_whole_cluster(r);
+	while (r->upgraded_count < SCHEDULERS + WORKERS && !r->s->broken && one_in(r, 2))
+		upgrade_next_host(r);
 	if (one_in(r, 3))
 		make_room(r, any_host(r, 0, SCHEDULERS));
 }
@@ -324,6 +366,8 @@ static void check_recovery(struct run *r)
 {
 	const uint32_t left_before = r->left_count;
 
+	while (r->upgraded_count < SCHEDULERS + WORKERS && !r->s->broken)
+		upgrade_next_host(r);
 	for (uint32_t i = 0; i < SCHEDULERS; i++)
 		make_room(r, &r->s->host[i]);
 	for (const uint64_t deadline_us = r->s->now_us + WAIT_US;
@@ -381,6 +425,9 @@ bool leaves_run(uint64_t seed, const char *store, bool loud)
 	if (store && !sim_database_open(s, store))
 		sim_break(s, "the store is known", "%s", store);
 	rng_init(&r.rng, ~seed);
+	r.upgraded_count = seed % 2 == 0 ? 0 : SCHEDULERS + WORKERS;
+	for (uint32_t i = r.upgraded_count; i < SCHEDULERS + WORKERS; i++)
+		s->host[i].level = SCHEMA_OLDEST;
 	for (uint32_t i = 0; i < HOSTS; i++)
 		host_start(s, &s->host[i]);
 	await_whole_cluster(&r);
