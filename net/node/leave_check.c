@@ -157,8 +157,7 @@ static enum leave_verdict check_own_inputs(struct node *n)
 				     .states = BUFFER_INIT(PROMISED_MAX)};
 	const struct sole_file_search search = {
 		.node = n->identity->id, .visit = add_sole_input, .context = &inputs};
-
-	(void)transfer_find_sole_files(n->transfer, &search, n->now_us);
+	const bool is_complete = transfer_find_sole_files(n->transfer, &search, n->now_us);
 	struct held_results results = {.worker = n->identity->id,
 				       .jobs = buffer_bytes(&inputs.jobs),
 				       .is_moving = true,
@@ -173,7 +172,7 @@ static enum leave_verdict check_own_inputs(struct node *n)
 	}
 	buffer_fini(&inputs.jobs);
 	buffer_fini(&inputs.states);
-	return has_any ? stop_waiting(n) : LEAVE_GO;
+	return has_any || !is_complete ? stop_waiting(n) : LEAVE_GO;
 }
 
 static void ask_director(struct node *n)
