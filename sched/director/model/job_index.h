@@ -114,6 +114,7 @@ struct job_entry {
 	bool had_checkpoint_holder : 1; /* now or earlier, so workers may have one to release */
 	bool has_spare_checkpoint : 1;  /* CHECKPOINT_COPY_SPARE */
 	bool has_lost_checkpoint : 1;   /* its holder cannot supply it; for checkpoint_loss.c */
+	bool doubts_checkpoint : 1;     /* an attempt could not get it, so it is hashed again */
 	unsigned checkpoint_move : 2;   /* enum checkpoint_move */
 	bool moves_interim_results : 1; /* their copy is requested or recorded; for result_copies.c */
 	unsigned save_failure : 2;      /* of the report that waits for its checkpoint */

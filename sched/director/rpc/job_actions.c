@@ -402,6 +402,17 @@ static const char *action_warning(const struct director *d, const struct job_vie
 	"the schedulers cannot store its latest checkpoint; `witan job show` has the reason. "     \
 	"Make room, and try again. Only to give up that work, add --discard-checkpoint"
 
+#define ABSENT_REFUSAL                                                                             \
+	"the worker that has its latest checkpoint is down. Start it, and try again. Only to "     \
+	"give up that work, add --discard-checkpoint"
+
+static const char *describe_check(enum checkpoint_check check)
+{
+	if (check == CHECKPOINT_IS_UNSTORED)
+		return UNSTORED_REFUSAL;
+	return check == CHECKPOINT_IS_ABSENT ? ABSENT_REFUSAL : CHECKPOINT_REFUSAL;
+}
+
 static bool continues_from_checkpoint(const struct job_view *view, enum job_action action)
 {
 	if (action == JOB_ACTION_RESUME)
@@ -435,8 +446,7 @@ static bool refuse_for_checkpoint(struct director *d, struct job_view *view,
 			     "its checkpoint is being stored; try again");
 	else
 		reply_refuse_as(d, reply, EXIT_ERROR, RPC_ERROR_LOSES_CHECKPOINT,
-				check == CHECKPOINT_IS_LOST ? CHECKPOINT_REFUSAL
-							    : UNSTORED_REFUSAL);
+				describe_check(check));
 	return true;
 }
 
@@ -453,9 +463,9 @@ static void run_action(struct director *d, struct job_view *view,
 		reply_ok_with_warning(d, reply, warning);
 		return;
 	}
-	if (!reason && refuse_for_checkpoint(d, view, args, reply))
-		return;
 	if (!reason && args->action == JOB_ACTION_RETRY && refuse_over_limit(d, entry, job, reply))
+		return;
+	if (!reason && refuse_for_checkpoint(d, view, args, reply)) /* last: it may discard some */
 		return;
 	if (!reason)
 		reason = apply_action(d, view, args);

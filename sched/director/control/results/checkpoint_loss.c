@@ -53,7 +53,7 @@ static bool is_lost(const struct director *d, const struct job_entry *entry, con
 	       worker_table_is_removed(&d->workers, job->checkpoint.worker);
 }
 
-bool checkpoint_loss_handle_refusal(const struct director *d, const struct job_entry *entry,
+bool checkpoint_loss_handle_refusal(const struct director *d, struct job_entry *entry,
 				    struct job *job)
 {
 	if (!checkpoint_is_relayed(&job->checkpoint) || job->state != JOB_EXECUTING)
@@ -61,8 +61,10 @@ bool checkpoint_loss_handle_refusal(const struct director *d, const struct job_e
 	const bool has_earlier = job->checkpoint.earlier_blob.size > 0;
 
 	if (!is_lost(d, entry, job)) {
-		if (!checkpoint_holder_is_away(d, job))
+		if (!checkpoint_holder_is_away(d, job)) {
+			entry->doubts_checkpoint = true;
 			return false;
+		}
 		if (!has_earlier) {
 			stop_until_return(d, job);
 			return true;

@@ -16,7 +16,7 @@ bool checkpoint_holder_is_away(const struct director *d, const struct job *job);
 void checkpoint_loss_record(struct director *d, struct job_entry *entry, struct job *job);
 /* A worker has refused the job's attempt, which `rejections` counts already. Returns true if the
  * checkpoint is the cause, and this has put the job back. The caller stages it. */
-bool checkpoint_loss_handle_refusal(const struct director *d, const struct job_entry *entry,
+bool checkpoint_loss_handle_refusal(const struct director *d, struct job_entry *entry,
 				    struct job *job);
 /* Whether the job has a held checkpoint that attempts have not got, or cannot get now. */
 bool checkpoint_loss_is_unreadable(const struct director *d, const struct job *job);

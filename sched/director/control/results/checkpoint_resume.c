@@ -27,6 +27,8 @@ static enum checkpoint_check check_job(struct director *d, struct job_entry *ent
 	if (!checkpoints_is_held(d, entry) || entry->has_lost_checkpoint ||
 	    txn_read_job(d, entry, &job) != OK || checkpoint_is_relayed(&job.checkpoint))
 		return CHECKPOINT_IS_LOST;
+	if (checkpoint_holder_is_away(d, &job))
+		return CHECKPOINT_IS_ABSENT;
 	if (entry->checkpoint_move == CHECKPOINT_MOVE_FAILED)
 		return CHECKPOINT_IS_UNSTORED;
 	entry->checkpoint_move = CHECKPOINT_MOVE_QUEUED;

@@ -9,6 +9,7 @@ struct director;
 enum checkpoint_check {
 	CHECKPOINT_IS_USABLE,
 	CHECKPOINT_IS_UNSTORED, /* it is on its worker, but not hashed */
+	CHECKPOINT_IS_ABSENT,   /* likewise, and that worker is away */
 	CHECKPOINT_IS_LOST,
 	CHECKPOINT_IS_COPYING, /* ask again */
 };

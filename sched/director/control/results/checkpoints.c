@@ -197,7 +197,7 @@ bool checkpoints_prepare_task(const struct director *d, const struct job_entry *
 	*out = task_for(d, &job, checkpoint_holder(&job), checkpoint_held_attempt(&job));
 	if (checkpoint_is_relayed(&job.checkpoint))
 		describe_known_copy(d, &job, out);
-	out->is_suspect = job.rejections > 0 && !entry->ended;
+	out->is_suspect = entry->doubts_checkpoint || entry->has_lost_checkpoint;
 	return true;
 }
 
@@ -297,6 +297,8 @@ static void finish_later_try(struct director *d, struct job_entry *entry, struct
 		entry->checkpoint_move = CHECKPOINT_MOVE_FAILED;
 	if (outcome->state == COPY_UNREACHABLE)
 		return;
+	if (task->is_suspect)
+		entry->doubts_checkpoint = false;
 	if (outcome->state == COPY_LOST || outcome->state == COPY_DAMAGED) {
 		if (checkpoints_lacks_copy(d, job))
 			checkpoint_loss_record(d, entry, job);
