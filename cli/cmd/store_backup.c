@@ -104,15 +104,14 @@ static int rename_durably(const char *from, const char *to)
 	return rename(from, to) == 0 && fsync(dir_fd) == 0 ? EXIT_OK : fail_write(to);
 }
 
-/* Any earlier backup may have the last copy of a file that this one lacks, so none is replaced. */
+/* An earlier backup may have the last copy of a file that this one lacks. So it replaces only one that
+ * lacks the same files. */
 static int keep_incomplete_backup(const struct download *d, const char *temp)
 {
-	char path[PATH_MAX + sizeof(".incomplete.4294967295")];
-	struct stat st;
+	char path[PATH_MAX + sizeof(".incomplete-01234567")];
 
-	snprintf(path, sizeof(path), "%s.incomplete", d->path);
-	for (uint32_t number = 2; lstat(path, &st) == 0; number++)
-		snprintf(path, sizeof(path), "%s.incomplete.%" PRIu32, d->path, number);
+	snprintf(path, sizeof(path), "%s.incomplete-%08" PRIx32, d->path,
+		 (uint32_t)d->left_out.lost_sum);
 	const int code = rename_durably(temp, path);
 
 	if (code != EXIT_OK)

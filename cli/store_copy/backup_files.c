@@ -31,6 +31,7 @@ struct file_download {
 	const char *path;
 	struct backup_appender *appender;
 	struct buffer records;
+	struct kv *lost; /* by the text of a blob's id */
 };
 
 enum blob_result { BLOB_COPIED, BLOB_IS_MISSING, BLOB_IS_DAMAGED };
@@ -48,7 +49,7 @@ static int write_records(struct file_download *d)
 	return is_written ? EXIT_OK : fail_write(d);
 }
 
-/* Leaves `out` empty if no running scheduler has the blob, or it is a spare copy that cannot be read. */
+/* Leaves `out` empty if no running scheduler has the blob, or it is a spare copy that is refused. */
 static int read_chunk(const struct file_download *d, struct bytes *out)
 {
 	struct blob_request request = d->appender->request;
@@ -69,8 +70,9 @@ static int read_chunk(const struct file_download *d, struct bytes *out)
 			return out->len > 0 ? EXIT_OK : fail_bad_response();
 		const bool has_failed = may_pass ? retry_is_over(&retry) : is_second_try;
 		const bool is_missing = code == blob_state_error(BLOB_MISSING).code;
+		const bool is_spare = d->appender->line.place == BACKUP_SPARE;
 
-		if (has_failed && (is_missing || d->appender->line.place == BACKUP_SPARE)) {
+		if (has_failed && (is_missing || (is_spare && backup_read_is_refused(code)))) {
 			*out = (struct bytes){0};
 			return EXIT_OK;
 		}
@@ -130,9 +132,24 @@ static int add_blob(struct file_download *d)
 	}
 }
 
-static int add_all_blobs(struct file_download *d, struct left_out_files *left_out)
+static void note_left_out(struct file_download *d, struct left_out_files *left_out)
 {
 	const struct backup_line *line = &d->appender->line;
+	const struct blob_text name = blob_id_text(&line->id);
+
+	if (line->place != BACKUP_PINNED) {
+		holder_list_add(&left_out->unstored, line->needed_by);
+		return;
+	}
+	holder_list_add(&left_out->lost, line->needed_by);
+	if (kv_get(d->lost, bytes_str(name.s), &(struct bytes){0}) == OK)
+		return;
+	must_ok(kv_put(d->lost, bytes_str(name.s), BYTES("")));
+	left_out->lost_sum += get_u64(line->id.hash);
+}
+
+static int add_all_blobs(struct file_download *d, struct left_out_files *left_out)
+{
 	int code = EXIT_OK;
 
 	while (code == EXIT_OK) {
@@ -141,9 +158,7 @@ static int add_all_blobs(struct file_download *d, struct left_out_files *left_ou
 			code = add_blob(d);
 			break;
 		case APPEND_LEFT_OUT:
-			holder_list_add(line->place == BACKUP_PINNED ? &left_out->lost
-								     : &left_out->unstored,
-					line->needed_by);
+			note_left_out(d, left_out);
 			break;
 		case APPEND_AGAIN:
 			break;
@@ -164,11 +179,13 @@ int backup_files_append(struct client *c, struct bytes list, const uint8_t key[B
 				  .file = file,
 				  .path = path,
 				  .appender = backup_appender_open(list, key),
-				  .records = BUFFER_INIT(FRAME_MAX)};
+				  .records = BUFFER_INIT(FRAME_MAX),
+				  .lost = kv_open(SIZE_MAX / 2)};
 	const int code = add_all_blobs(&d, left_out);
 
 	backup_appender_close(d.appender);
 	buffer_fini(&d.records);
+	kv_close(d.lost);
 	return code;
 }
 

@@ -12,6 +12,7 @@
 struct left_out_files {
 	struct holder_list lost;     /* the schedulers should have had them */
 	struct holder_list unstored; /* they are on workers, or were evicted */
+	uint64_t lost_sum;           /* identifies the set of lost files */
 };
 
 /* Download, verify and append the blobs in `list` (see backup_response), and their parts. */

@@ -20,6 +20,11 @@ uint32_t backup_read_patience_ms(const struct blob_id *id)
 	return (uint32_t)min_u64(PATIENCE_MS + id->size / PATIENCE_BYTES_PER_MS, INT32_MAX);
 }
 
+bool backup_read_is_refused(int code)
+{
+	return code == blob_state_error(BLOB_MISSING).code || code == EXIT_ERROR;
+}
+
 struct backup_appender *backup_appender_open(struct bytes list, const uint8_t key[BACKUP_KEY_LEN])
 {
 	struct backup_appender *a = aligned_alloc(alignof(struct backup_appender), sizeof(*a));

@@ -11,6 +11,9 @@
 /* How long to repeat a request: for an election, and for a director that has to fetch the blob. */
 uint32_t backup_read_patience_ms(const struct blob_id *id);
 
+/* Whether a request's code says that the director cannot supply the blob. Others are about the cluster. */
+bool backup_read_is_refused(int code);
+
 struct backup_appender {
 	struct blob_hash hash;
 	struct blob_request request;

@@ -313,6 +313,8 @@ static void serve_backup(struct transfer *t, const struct caller *caller,
 
 	if (state == BLOB_READY)
 		blob_reads_start(t, caller, args);
+	else if (state == BLOB_QUOTA_FULL) /* finally, so that the backup can skip a spare copy */
+		caller_refuse(caller, EXIT_ERROR, blob_state_text(state), t->outbox);
 	else
 		caller_respond(caller, blob_state_error(state), t->outbox);
 }

@@ -79,6 +79,8 @@ static bool on_file_failure(struct api_call *call, const struct rpc_response *re
 	struct backup_download *download = call->state;
 	struct backup_appender *appender = download->appender;
 
+	if (!backup_read_is_refused(response->code))
+		return false;
 	if (appender->line.place == BACKUP_SPARE && appender->request.offset == 0) {
 		backup_appender_skip_blob(appender);
 	} else if (response->code != blob_state_error(BLOB_MISSING).code) {

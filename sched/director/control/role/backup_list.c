@@ -29,14 +29,6 @@ static bool may_be_lost(const struct result_copy *copy)
 	return copy->state >= COPY_LOST && copy->blob.size > 0;
 }
 
-/* Otherwise the original is on its worker, and the director may have no room to fetch the copy. */
-static enum backup_place place_of_spare(const struct director *d, const struct blob_id *id)
-{
-	const bool is_here = !d->config.has_blob || d->config.has_blob(d->config.context, id);
-
-	return is_here ? BACKUP_SPARE : BACKUP_ON_WORKER;
-}
-
 /* Pinned copies have rows of their own. */
 static void add_unpinned_results(const struct director *d, const struct job *job,
 				 struct buffer *list)
@@ -55,12 +47,12 @@ static void add_unpinned_results(const struct director *d, const struct job *job
 		else if (!copy_state_is_stored(copy.state))
 			add_line(list, BACKUP_ON_WORKER, &copy.blob, needed_by);
 		else if (!result_copy_is_pinned(&copy))
-			add_line(list, place_of_spare(d, &copy.blob), &copy.blob, needed_by);
+			add_line(list, BACKUP_SPARE, &copy.blob, needed_by);
 	}
 }
 
 /* A retry continues from the checkpoint, and needs the job's upload for that. */
-static void add_unpinned_checkpoint(const struct director *d, const struct job *job,
+static void add_unpinned_checkpoint(const struct job *job,
 				    const struct record_references *references, struct buffer *list)
 {
 	const bool is_on_worker = job->checkpoint.copy != CHECKPOINT_COPY_SPARE &&
@@ -75,10 +67,7 @@ static void add_unpinned_checkpoint(const struct director *d, const struct job *
 			continue;
 		snprintf(needed_by, sizeof(needed_by), "the %s of job %.8s",
 			 i < REFERENCE_CHECKPOINT ? "upload" : "checkpoint", id_text(job->id).s);
-		const bool is_spare = i == REFERENCE_SPARE_CHECKPOINT;
-
-		add_line(list, is_spare ? place_of_spare(d, &reference->id) : BACKUP_SPARE,
-			 &reference->id, needed_by);
+		add_line(list, BACKUP_SPARE, &reference->id, needed_by);
 	}
 	snprintf(needed_by, sizeof(needed_by), "the checkpoint of job %.8s", id_text(job->id).s);
 	if (is_on_worker)
@@ -105,5 +94,5 @@ void backup_list_add_row(const struct director *d, struct bytes key, struct byte
 	if (job.spec.exec_options.files.download.len > 0 && file_is_needed(d, entry, FILE_RESULTS))
 		add_unpinned_results(d, &job, list);
 	if (job.checkpoint.checked_attempt > 0 && file_is_needed(d, entry, FILE_CHECKPOINT))
-		add_unpinned_checkpoint(d, &job, &references, list);
+		add_unpinned_checkpoint(&job, &references, list);
 }
