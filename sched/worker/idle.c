@@ -23,7 +23,7 @@ static void warn_once(struct worker *w, struct id job, const char *reason, struc
 static bool release_files(struct worker *w, uint32_t lease_ms, struct outbox *outbox)
 {
 	struct promised_cursor held = {0};
-	const bool has_results = promised_next(&w->spool, &held);
+	const bool has_results = promised_next_unmoved(&w->spool, &held);
 	const bool is_stuck = has_results && held.results->move_state != MOVE_PENDING;
 
 	if (is_stuck)

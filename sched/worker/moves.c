@@ -1,4 +1,4 @@
-/* Asks the director to copy promised results, and releases those that it has. */
+/* Asks the director to copy promised results. The worker keeps them, but need not stay for them. */
 #include "sched/worker/moves.h"
 
 #include "core/base/minmax.h"
@@ -14,7 +14,7 @@
 /* Forget the failures, because their cause may have passed. */
 static void begin_round(struct worker *w, uint64_t delay_us)
 {
-	for (struct promised_cursor held = {0}; promised_next(&w->spool, &held);)
+	for (struct promised_cursor held = {0}; promised_next_unmoved(&w->spool, &held);)
 		held.results->move_state = MOVE_PENDING;
 	/* From the wall clock, so that it differs after a restart. */
 	w->moves.round = max_u64(w->moves.round + 1, w->wall_us);
@@ -58,7 +58,7 @@ static void add_to_request(const struct worker *w, bool takes_pending, struct re
 	const uint64_t keep_us = w->output_keep_us;
 	struct promised_cursor held = {0};
 
-	while (moves->count < RESULT_MOVES_MAX && promised_next(&w->spool, &held)) {
+	while (moves->count < RESULT_MOVES_MAX && promised_next_unmoved(&w->spool, &held)) {
 		const uint64_t age_us = w->wall_us - min_u64(held.ended_wall_us, w->wall_us);
 		const uint64_t keep_s =
 			keep_us == 0 ? UINT32_MAX
@@ -110,7 +110,7 @@ static bool has_been_unreachable_for_long(struct worker *w)
 	return w->now_us >= w->moves.unreachable_us + MOVE_WAIT_US;
 }
 
-void moves_handle_states(struct worker *w, const struct event *event, struct outbox *outbox)
+void moves_handle_states(struct worker *w, const struct event *event)
 {
 	struct result_moves moves;
 
@@ -129,7 +129,8 @@ void moves_handle_states(struct worker *w, const struct event *event, struct out
 		const struct result_move *move = &moves.items[i];
 		struct promised_cursor held;
 
-		if (!promised_find(&w->spool, move->attempt, &held))
+		if (!promised_find(&w->spool, move->attempt, &held) ||
+		    held.results->move_state == MOVE_DONE)
 			continue;
 		if (move->state == MOVE_PENDING && move_state_is_retried(held.results->move_state))
 			continue; /* or requests that overlap would start retries without end */
@@ -139,10 +140,8 @@ void moves_handle_states(struct worker *w, const struct event *event, struct out
 		const bool is_unpacked = held.results->end == RESULTS_UNPACKED;
 
 		held.results->move_state = (uint8_t)(is_unpacked ? MOVE_UNREADABLE : move->state);
-		if (held.results->move_state != MOVE_DONE)
-			continue;
-		w->moves.unreachable_us = 0;
-		promised_release(&w->spool, &held, outbox);
+		if (held.results->move_state == MOVE_DONE)
+			w->moves.unreachable_us = 0;
 	}
 }
 
@@ -150,7 +149,7 @@ bool moves_list_states(const struct worker *w, struct buffer *out)
 {
 	if (w->now_us >= w->moves.until_us)
 		return false;
-	for (struct promised_cursor held = {0}; promised_next(&w->spool, &held);)
+	for (struct promised_cursor held = {0}; promised_next_unmoved(&w->spool, &held);)
 		if (buffer_append(out, bytes_of(&held.results->move_state, 1)) != OK)
 			break;
 	return true;
@@ -160,7 +159,7 @@ void moves_list_problems(const struct worker *w, struct problem_list *list)
 {
 	if (w->now_us >= w->moves.until_us)
 		return;
-	for (struct promised_cursor held = {0}; promised_next(&w->spool, &held);) {
+	for (struct promised_cursor held = {0}; promised_next_unmoved(&w->spool, &held);) {
 		const uint32_t state = held.results->move_state;
 
 		if (!move_state_is_retried(state) && state != MOVE_UNREADABLE)
@@ -176,14 +175,14 @@ void moves_list_problems(const struct worker *w, struct problem_list *list)
 
 bool worker_holds_results(const struct worker *w)
 {
-	return promised_next(&w->spool, &(struct promised_cursor){0});
+	return promised_next_unmoved(&w->spool, &(struct promised_cursor){0});
 }
 
 bool worker_is_moving_results(const struct worker *w, uint64_t now_us)
 {
 	if (now_us >= w->moves.answered_us + MOVE_WAIT_US)
 		return false;
-	for (struct promised_cursor held = {0}; promised_next(&w->spool, &held);)
+	for (struct promised_cursor held = {0}; promised_next_unmoved(&w->spool, &held);)
 		if (held.results->move_state == MOVE_PENDING)
 			return true;
 	return false;

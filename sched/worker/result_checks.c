@@ -86,7 +86,7 @@ static bool fills_old_quota(const struct worker *w)
 {
 	struct promised_total total = {0};
 
-	for (struct promised_cursor held = {0}; promised_next(&w->spool, &held);) {
+	for (struct promised_cursor held = {0}; promised_next_unmoved(&w->spool, &held);) {
 		if (held.results->receipt != RECEIPT_NONE)
 			continue;
 		total.bytes += held.disk_bytes;
@@ -355,7 +355,7 @@ void worker_release_results(struct worker *w, struct outbox *outbox)
 	while (frame.count < RELEASES_PER_REQUEST) {
 		struct promised_cursor oldest = {0};
 
-		if (!promised_next(&w->spool, &oldest))
+		if (!promised_next_unmoved(&w->spool, &oldest))
 			break;
 		frame.items[frame.count++] = (struct result_check){.attempt = oldest.attempt,
 								   .state = RESULT_SENT,

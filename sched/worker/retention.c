@@ -156,12 +156,12 @@ bool worker_will_save_results(const struct worker *w)
 void worker_encode_results(const struct worker *w, struct buffer *out)
 {
 	struct held_results results = {.worker = w->self, .runs_hooks = hooks_are_running(w)};
-	const struct promised_total usage = promised_sum(&w->spool);
 	AUTO_BUFFER states = BUFFER_INIT(PROMISED_MAX);
 	AUTO_BUFFER jobs = BUFFER_INIT(PROMISED_MAX * sizeof(struct id));
 
 	memcpy(results.name, w->name, sizeof(results.name));
-	promised_list(&w->spool, &jobs);
+	const struct promised_total usage = promised_list_unmoved(&w->spool, &jobs);
+
 	results.jobs = buffer_bytes(&jobs);
 	results.bytes = usage.bytes;
 	results.unlisted = usage.count - (uint32_t)held_results_count(&results);

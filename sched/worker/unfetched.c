@@ -1,9 +1,11 @@
 /* The states of result archives. */
 #include "sched/worker/unfetched.h"
 
+#include "core/base/bytes_ops.h"
 #include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "sched/proto/files/tar_scanner.h"
+#include "sched/proto/results/result_moves.h"
 
 /* An archive without entries has only its end marker. */
 #define EMPTY_ARCHIVE_SIZE (UINT64_C(2) * TAR_BLOCK_SIZE)
@@ -238,6 +240,9 @@ static void keep_for_dependent(struct spool *s, struct attempt attempt, uint64_t
 		return;
 	struct stored_result *result = entry ? &entry->results : &output.results;
 
+	result->move_state = MOVE_PENDING; /* whatever copy it had is gone or outdated */
+	if (result->move_state == MOVE_DONE)
+		result->move_state = MOVE_PENDING;
 	if (result->state == RESULT_NONE)
 		result->end = end;
 	if (result->state == RESULT_NONE || result->state == RESULT_RELEASED)
@@ -285,6 +290,7 @@ void promised_handle_read(struct spool *s, const struct output_request *request,
 {
 	struct promised_cursor held;
 
+	/* UPGRADE_FROM(0.6.0): ignore RESULTS_RELEASE, which only its director sends. */
 	if (request->use == RESULTS_KEEP)
 		keep_for_dependent(s, request->attempt, request->offset[STREAM_OUT], outbox);
 	else if (request->use == RESULTS_RELEASE && promised_find(s, request->attempt, &held))
@@ -341,6 +347,14 @@ bool promised_next(const struct spool *s, struct promised_cursor *cursor)
 	return false;
 }
 
+bool promised_next_unmoved(const struct spool *s, struct promised_cursor *cursor)
+{
+	while (promised_next(s, cursor))
+		if (cursor->results->move_state != MOVE_DONE)
+			return true;
+	return false;
+}
+
 struct promised_total promised_sum(const struct spool *s)
 {
 	struct promised_total total = {s->promised.bytes, retained_outputs_count(&s->promised)};
@@ -352,9 +366,15 @@ struct promised_total promised_sum(const struct spool *s)
 	return total;
 }
 
-void promised_list(const struct spool *s, struct buffer *jobs)
+struct promised_total promised_list_unmoved(const struct spool *s, struct buffer *jobs)
 {
-	for (struct promised_cursor held = {0}; promised_next(s, &held);)
-		if (buffer_append(jobs, bytes_of(&held.attempt.job, sizeof(struct id))) != OK)
-			break;
+	struct promised_total total = {0};
+
+	for (struct promised_cursor held = {0}; promised_next_unmoved(s, &held);) {
+		if (total.count < PROMISED_MAX)
+			buffer_must_append(jobs, bytes_of(&held.attempt.job, sizeof(struct id)));
+		total.bytes += held.disk_bytes;
+		total.count++;
+	}
+	return total;
 }

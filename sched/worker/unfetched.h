@@ -42,11 +42,11 @@ struct promised_cursor {
 /* Advance a cursor that starts as zero. Returns false after the last promised archive. None may be
  * added or released in between. */
 bool promised_next(const struct spool *s, struct promised_cursor *cursor);
+/* The same for those that would be lost with this worker, as far as it knows (moves.h). */
+bool promised_next_unmoved(const struct spool *s, struct promised_cursor *cursor);
 /* The result cannot be advanced. */
 bool promised_find(struct spool *s, struct attempt attempt, struct promised_cursor *out);
 void promised_release(struct spool *s, const struct promised_cursor *held, struct outbox *outbox);
-/* Append the job ids of the promised archives, as far as they fit. */
-void promised_list(const struct spool *s, struct buffer *jobs);
 
 struct promised_total {
 	uint64_t bytes; /* with their attempts' output */
@@ -54,6 +54,8 @@ struct promised_total {
 };
 
 struct promised_total promised_sum(const struct spool *s);
+/* Append the job ids of the first PROMISED_MAX unmoved archives. Returns the total of all. */
+struct promised_total promised_list_unmoved(const struct spool *s, struct buffer *jobs);
 
 /* Of the parallel steps in one directory, the one with the latest end time has the job's results. If
  * the clock was set back since another ended, move the times of `entry` behind that one's. */

@@ -684,7 +684,7 @@ static void handle_frame(struct worker *w, const struct event *event, struct out
 				    outbox);
 		break;
 	case FRAME_MOVE_STATES:
-		moves_handle_states(w, event, outbox);
+		moves_handle_states(w, event);
 		break;
 	case FRAME_RESULT_STATES:
 		result_checks_handle_states(w, event, outbox);

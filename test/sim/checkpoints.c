@@ -9,12 +9,14 @@
 #include <sodium.h>
 
 #include "core/base/must.h"
+#include "net/node/internal.h"
 #include "sched/api/files.h"
 #include "sched/api/jobs.h"
 #include "sched/api/limits.h"
 #include "sched/api/workers.h"
 #include "sched/proto/exec/spool_path.h"
 #include "sched/worker/spool.h"
+#include "sched/worker/worker.h"
 #include "test/sim/database.h"
 #include "test/sim/result_files.h"
 #include "test/sim/uploads.h"
@@ -155,6 +157,11 @@ static void advance(struct sim *s, uint32_t *crashes_left)
 	(void)sim_run(s, s->now_us + rng_below(&s->rng, 2 * STEP_US));
 }
 
+static bool has_moved_all(const struct host *worker)
+{
+	return worker->node && worker->node->worker && !worker_holds_results(worker->node->worker);
+}
+
 static void check_drain(struct sim *s, const struct job *job)
 {
 	const struct attempt attempt = job_attempt(job);
@@ -173,16 +180,15 @@ static void check_drain(struct sim *s, const struct job *job)
 
 	buffer_fini(&archive);
 	administer(s, job->worker, WORKER_ACTION_DRAIN);
-	for (uint32_t i = 0; i < STEPS && !s->broken &&
-			     !files_have(worker->files, spool_path(attempt, SPOOL_RELEASED_FILE).s);
-	     i++)
+	for (uint32_t i = 0; i < STEPS && !s->broken && !has_moved_all(worker); i++)
 		advance(s, &crashes_left);
 	for (uint32_t i = 0; i < SCHEDULERS; i++)
 		copies += &s->host[i] != worker &&
 			  files_have(s->host[i].files, blob_id_path(&blob).s);
-	if (copies == 0 || !files_have(worker->files, spool_path(attempt, SPOOL_RELEASED_FILE).s))
-		sim_break(s, "a drained worker releases its results once a scheduler has them",
-			  "%u copies", copies);
+	if (copies == 0 || !has_moved_all(worker) ||
+	    files_have(worker->files, spool_path(attempt, SPOOL_RELEASED_FILE).s))
+		sim_break(s, "a drained worker has its results copied, and keeps them", "%u copies",
+			  copies);
 	administer(s, job->worker, WORKER_ACTION_ENABLE);
 }
 

@@ -7,7 +7,6 @@
 #include "sched/api/problem.h"
 #include "sched/director/director.h"
 #include "sched/job/arrays/array.h"
-#include "sched/job/records/result_copy.h"
 #include "sched/proto/exec/spool_path.h"
 #include "test/sim/retention_interim.h"
 
@@ -191,22 +190,6 @@ void history_pass_time(struct sim *s, uint64_t duration_us)
 
 /* --- Checks --- */
 
-/* True if there is no director to say which blob the copy is. */
-static bool may_have_copy(struct sim *s, struct attempt attempt)
-{
-	const struct host *director = check_director(s);
-	struct result_copy copy;
-
-	if (!director)
-		return true;
-	if (!result_copy_find(store_map(director->node->store), attempt, &copy))
-		return false;
-	for (uint32_t i = 0; i < SCHEDULERS; i++)
-		if (files_have(s->host[i].files, blob_id_path(&copy.blob).s))
-			return true;
-	return false;
-}
-
 static bool is_deleted_by_worker(struct sim *s, struct id id)
 {
 	struct job record;
@@ -216,8 +199,7 @@ static bool is_deleted_by_worker(struct sim *s, struct id id)
 	const struct host *worker = host_of_id(s, record.worker);
 	const struct attempt attempt = job_attempt(&record);
 
-	return worker && !files_have(worker->files, spool_path(attempt, RESULTS_FILE).s) &&
-	       !may_have_copy(s, attempt);
+	return worker && !files_have(worker->files, spool_path(attempt, RESULTS_FILE).s);
 }
 
 void history_check_disks(struct sim *s)

@@ -8,12 +8,12 @@
 #include "sched/director/control/results/file_need.h"
 #include "sched/director/control/results/inputs.h"
 #include "sched/director/control/results/job_directories.h"
-#include "sched/director/control/results/result_originals.h"
 #include "sched/director/control/results/result_retention.h"
 #include "sched/director/control/results/result_terms.h"
 #include "sched/director/control/role/failover.h"
 #include "sched/director/control/role/schema_upgrade.h"
 #include "sched/director/rpc/handlers.h"
+#include "sched/job/records/result_copy.h"
 
 /* Indexes examined for one page, which bounds the time that it takes. */
 #define INDEXES_PER_PAGE 2048u
@@ -21,6 +21,21 @@
 #define ERROR_NOT_ENDED  "the job has not ended; `witan job wait` waits for it"
 #define ERROR_STOPPED                                                                              \
 	"the job is stopped; `witan job resume` continues it, and `witan job cancel` ends it"
+
+/* Set the nodes from which a client should read the archive, which is listed with its worker. The other one
+ * is the fallback, unless the schedulers have two pinned copies. */
+static void choose_nodes(const struct director *d, struct result_source *source)
+{
+	const struct worker_entry *worker = worker_table_find(&d->workers, source->worker);
+	struct result_copy copy;
+
+	if (!result_copy_find(d->map, source->attempt, &copy) || !copy_state_is_stored(copy.state))
+		return;
+	source->copy_node = d->config.self;
+	if (!worker || !worker_entry_is_attached(worker) ||
+	    (!copy.is_spare && copy.state == COPY_REPLICATED))
+		source->worker = d->config.self;
+}
 
 static void add_job(const struct director *d, struct results_page *page, const struct job *job,
 		    bool confirms)
@@ -35,7 +50,8 @@ static void add_job(const struct director *d, struct results_page *page, const s
 	if (result_sources_find_unsaved(job, &page->sources[page->count]))
 		page->count++;
 	for (; source < &page->sources[page->count]; source++) {
-		original_choose_source(d, job, confirms, source);
+		choose_nodes(d, source);
+		source->keeps_promise = confirms;
 		source->worker_is_removed = id_is_none(source->copy_node) &&
 					    worker_table_is_removed(&d->workers, source->worker);
 		source->may_have_saved = confirms && !source->succeeded && job->results.bytes > 0;

@@ -45,6 +45,14 @@ bool result_copy_find(const struct kv *map, struct attempt attempt, struct resul
 	return true;
 }
 
+bool result_copy_is_kept(const struct kv *map, struct attempt attempt)
+{
+	struct result_copy copy;
+
+	return result_copy_find(map, attempt, &copy) && copy.needed &&
+	       copy_state_is_stored(copy.state);
+}
+
 bool copy_state_is_outstanding(enum copy_state state)
 {
 	return !copy_state_is_stored(state) && state < COPY_LOST;

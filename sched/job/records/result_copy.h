@@ -33,6 +33,8 @@ MUST_USE enum err result_copy_encode(const struct result_copy *copy, struct buff
 MUST_USE enum err result_copy_decode(struct bytes record, struct result_copy *out);
 /* Returns false unless there is a record for exactly this attempt. */
 bool result_copy_find(const struct kv *map, struct attempt attempt, struct result_copy *out);
+/* Whether a scheduler has a copy that it must keep. */
+bool result_copy_is_kept(const struct kv *map, struct attempt attempt);
 
 static inline bool copy_state_is_stored(enum copy_state state)
 {

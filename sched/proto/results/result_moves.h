@@ -1,4 +1,4 @@
-/* Moves the promised results of a worker that is drained or leaves to the schedulers.
+/* Copies the promised results of a worker that is drained or leaves to the schedulers.
  *
  *     director --FRAME_MOVE_STATES, empty--> worker      repeated while the worker is draining
  *     worker   --FRAME_MOVE_REQUEST-------> director     repeated while it has such results
@@ -20,7 +20,7 @@
 /* Wire format. */
 enum move_state {
 	MOVE_PENDING,
-	MOVE_DONE, /* or nobody can fetch them any more */
+	MOVE_DONE, /* or nobody can fetch them any more; the worker need not stay for them */
 	MOVE_NOT_ENDED,
 	MOVE_NO_QUOTA,
 	MOVE_DISK_FAILED,

@@ -5,8 +5,8 @@
 #include "sched/director/control/results/inputs.h"
 #include "sched/director/control/results/result_terms.h"
 
-/* Once a dependent or a drain has asked for a copy, the worker may have dropped its archive. So the
- * copy stays pinned for as long as the results are needed. */
+/* The copy for a dependent or a drain stays pinned for as long as the results are needed, because
+ * their worker may have left since. */
 static bool are_results_pinned(const struct director *d, const struct job_entry *entry,
 			       const struct file_need *need)
 {
@@ -19,12 +19,19 @@ static bool are_results_pinned(const struct director *d, const struct job_entry 
 	return need->for_owner && (entry->has_copy || entry->has_moved_results);
 }
 
+/* A running attempt has those of the earlier ones in its directory. */
+static bool may_have_interim_results(const struct job_entry *entry)
+{
+	return entry->has_checkpoint && entry->attempt > 0 && !job_state_is_assigned(entry->state);
+}
+
 static struct file_need need_of_results(const struct director *d, const struct job_entry *entry)
 {
 	struct file_need need = {.verdict = FILE_NEEDED};
 
 	if (!entry->ended) {
 		need.is_pinned = entry->moves_interim_results;
+		need.is_spare = !need.is_pinned && may_have_interim_results(entry);
 		return need;
 	}
 	const enum results_fate fate = results_fate(d, entry);

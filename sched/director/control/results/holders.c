@@ -6,7 +6,6 @@
 #include "sched/auth/owner.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/results/checkpoints.h"
-#include "sched/director/control/results/result_originals.h"
 #include "sched/director/control/results/result_retention.h"
 #include "sched/director/control/role/standbys.h"
 #include "sched/director/control/txn.h"
@@ -74,8 +73,7 @@ static enum move_state state_of_source(const struct search *search, const struct
 	if (!id_equal(source->worker, search->node->id) || is_lost(source, &copy))
 		return MOVE_DONE;
 	if (search->owner)
-		return original_is_replaced(search->d, entry, source->attempt) ? MOVE_DONE
-									       : MOVE_NOT_BEGUN;
+		return MOVE_NOT_BEGUN;
 	if (is_stored(&copy))
 		return MOVE_DONE;
 	const bool awaits_pin = copy.is_spare && copy_state_is_stored(copy.state) &&

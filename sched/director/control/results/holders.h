@@ -23,7 +23,7 @@ enum holders_question {
 
 struct sole_files holders_find(const struct director *d, const struct worker_entry *node,
 			       enum holders_question question);
-/* The results that count towards the worker's quota, and that `owner` may fetch or delete. */
+/* The needed results on the worker that `owner` may fetch or delete. */
 struct sole_files holders_find_of_owner(const struct director *d, const struct worker_entry *node,
 					const struct principal *owner);
 void sole_files_fini(struct sole_files *found);

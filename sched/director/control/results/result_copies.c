@@ -11,7 +11,7 @@
 #include "sched/director/control/results/copy_queue.h"
 #include "sched/director/control/results/file_need.h"
 #include "sched/director/control/results/inputs.h"
-#include "sched/director/control/results/result_originals.h"
+#include "sched/director/control/results/keep_requests.h"
 #include "sched/director/control/role/failover.h"
 #include "sched/director/control/txn.h"
 #include "sched/director/control/workers/scheduler_records.h"
@@ -160,7 +160,7 @@ static void review_interim_copy(struct director *d, struct job_entry *entry)
 	    result_copy_decode(record, &copy) != OK)
 		return;
 	copy_note_in_entry(d, entry, &copy);
-	original_keep_interim(d, entry);
+	keep_requests_send_interim(d, entry);
 	if (copy_is_due_for_release(d, entry, &copy))
 		result_copies_sweep_soon(d);
 }
@@ -343,8 +343,6 @@ void result_copies_apply(struct director *d, struct bytes record)
 		return;
 	if (!copy.needed || copy.is_spare)
 		queue_if_needed(d, entry); /* a dependent may have come since it was staged */
-	else if (original_is_replaced(d, entry, copy.attempt))
-		original_tell_worker(d, &copy, RESULTS_RELEASE);
 }
 
 static void count_if_pinned(struct result_copies_state *state, const struct result_copy *copy)
@@ -379,7 +377,7 @@ static uint32_t sweep_records(struct director *d)
 		if (entry)
 			copy_note_in_entry(d, entry, &copy); /* the index may have been rebuilt */
 		if (entry && outbox_has_space(d->outbox))    /* its worker may have been away */
-			original_keep_interim(d, entry);
+			keep_requests_send_interim(d, entry);
 		if (entry && !copy_is_due_for_release(d, entry, &copy)) {
 			count_if_pinned(state, &copy);
 			continue;
@@ -587,14 +585,14 @@ static void finish_task(struct director *d, const struct copy_task *task,
 	}
 	if (task->origin == COPY_ORIGIN_OUTDATED && copy_state_is_stored(copy.state))
 		push_job(&state->audit, entry->id, COPY_ORIGIN_AUDIT);
-	/* The worker may have released its archive for the copy that is now given up. */
+	/* The worker takes its archive for copied, but that copy is now given up. */
 	const bool is_given_up = result_copy_is_pinned(&task->copy) &&
 				 (copy.state == COPY_NO_QUOTA || copy.state == COPY_DISK_FAILED);
 
 	if (!copy_state_is_stored(copy.state) &&
 	    (inputs_has_dependents(d, entry) ||
 	     (is_given_up && file_need(d, entry, FILE_RESULTS).for_owner)))
-		original_tell_worker(d, &copy, RESULTS_KEEP);
+		keep_requests_send_for_copy(d, &copy);
 	const struct worker_entry *worker = worker_table_find(&d->workers, copy.worker);
 
 	if (copy.state == COPY_UNREACHABLE && worker && worker_entry_is_attached(worker))

@@ -10,13 +10,14 @@
 #include "sched/api/results_reader.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/results/checkpoints.h"
+#include "sched/director/control/results/keep_requests.h"
 #include "sched/director/control/results/result_copies.h"
-#include "sched/director/control/results/result_originals.h"
 #include "sched/director/control/results/result_quota.h"
 #include "sched/director/control/results/result_terms.h"
 #include "sched/director/control/role/failover.h"
 #include "sched/director/control/txn.h"
 #include "sched/job/records/attempt_history.h"
+#include "sched/job/records/result_copy.h"
 #include "sched/proto/files/job_inputs.h"
 #include "sched/proto/results/result_checks.h"
 
@@ -116,14 +117,12 @@ static enum result_state wanted_state(const struct director *d, const struct job
 	const bool has_expired = result_terms_have_expired(d, entry);
 	/* The copy that --replicate asks for outlives a download, and needs the archive first. */
 	const bool awaits_copy =
-		entry->replicate && fate != RESULTS_ABSENT && !original_has_copy(d, attempt);
+		entry->replicate && fate != RESULTS_ABSENT && !result_copy_is_kept(d->map, attempt);
 
 	if (checkpoints_is_held_for(d, entry, attempt))
 		return RESULT_PROMISED;
 	if (fate == RESULTS_DELETED)
 		return RESULT_NONE;
-	if (original_is_replaced(d, entry, attempt))
-		return RESULT_RELEASED;
 	if (file_need(d, entry, FILE_RESULTS).for_dependent)
 		return RESULT_PROMISED;
 	if (has_expired)
@@ -163,7 +162,7 @@ static void promise_released_archives(struct director *d, const struct job_entry
 		return;
 	for (uint32_t i = 0; i < count; i++)
 		if (wanted_state(d, entry, sources[i].attempt, false) == RESULT_PROMISED)
-			original_keep(d, &sources[i]);
+			keep_requests_send(d, &sources[i]);
 }
 
 /* Whether the worker keeps the attempt only for a checkpoint that has since been pinned, replaced or
@@ -425,8 +424,7 @@ void result_retention_copy_applied(struct director *d, struct bytes record)
 		return;
 	const struct job_entry *entry = job_index_find(&d->jobs, copy.attempt.job);
 
-	if (entry && results_fate(d, entry) == RESULTS_CONFIRMED &&
-	    !original_is_replaced(d, entry, copy.attempt))
+	if (entry && results_fate(d, entry) == RESULTS_CONFIRMED)
 		result_retention_notify(d, entry->id);
 }
 
@@ -465,7 +463,6 @@ struct source_list {
 	uint32_t count, capacity;
 };
 
-/* Add the archives that still count towards their workers' quotas. */
 static void add_originals(const struct director *d, const struct job_entry *entry,
 			  struct source_list *list)
 {
@@ -475,8 +472,6 @@ static void add_originals(const struct director *d, const struct job_entry *entr
 	if (!entry->ended || txn_read_job(d, entry, &job) != OK)
 		return;
 	for (uint32_t i = result_sources_list(&job, sources); i-- > 0;) {
-		if (original_is_replaced(d, entry, sources[i].attempt))
-			continue;
 		GROW(list->items, list->capacity, list->count + 1, 16);
 		list->items[list->count++] = sources[i];
 	}

@@ -1,4 +1,4 @@
-/* A pass over the ended jobs finds the spare copies to make, to pin and to unpin. Failures are no
+/* A pass over the jobs finds the spare copies to make, to pin and to unpin. Failures are no
  * states: the next pass tries again. */
 #include "sched/director/control/results/spare_copies.h"
 
@@ -43,8 +43,9 @@ struct spare_copies_state {
 
 static bool is_wanted(const struct director *d, const struct job_entry *entry)
 {
-	return entry && entry->ended && entry->results_fate != RESULTS_ABSENT &&
-	       file_need(d, entry, FILE_RESULTS).is_spare;
+	if (!entry || (entry->results_fate == RESULTS_ABSENT && !entry->has_checkpoint))
+		return false;
+	return file_need(d, entry, FILE_RESULTS).is_spare;
 }
 
 static void schedule_pass(struct director *d, uint64_t delay_us)
@@ -129,7 +130,7 @@ static enum spare_action choose_action(struct director *d, const struct job *job
 		copy->is_spare && copy->state >= COPY_LOST && copy->blob.size == 0;
 
 	if (copy->needed && !copy->is_spare)
-		return SPARE_NONE; /* it may have released the original */
+		return SPARE_NONE; /* it is pinned for a dependent or a drain */
 	if (!is_in_service(d, copy->worker))
 		return needs_pin(d, copy) ? SPARE_PIN : SPARE_NONE;
 	if (id_equal(copy->worker, pass->unreachable))
@@ -171,6 +172,8 @@ static bool start_tasks(struct director *d, const struct job_entry *entry)
 		return true;
 	pass->result_count += pass->source == 0;
 	if (!job_entry_is_committed(entry) || txn_read_job(d, entry, &job) != OK)
+		return true;
+	if (!entry->ended && !result_sources_await_attempt(&job))
 		return true;
 	for (const uint32_t count = result_sources_list(&job, sources); pass->source < count;) {
 		if (state->task_count == TASKS_MAX)
