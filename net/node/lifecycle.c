@@ -555,6 +555,8 @@ void lifecycle_shutdown(struct node *n, const struct shutdown_options *options)
 	/* Always drain when leaving, or when there are no jobs to keep across a restart. */
 	n->lifecycle.shutdown.drain |=
 		options->leave || (n->worker && worker_running_count(n->worker) == 0);
+	if (options->leave && n->worker) /* a drain's copies may have been lost since */
+		worker_retry_moves(n->worker, n->now_us);
 	const bool checks_results = options->leave && leave_check_is_needed(n);
 
 	if (options->leave)

@@ -22,6 +22,8 @@ static void warn_once(struct worker *w, struct id job, const char *reason, struc
 /* Starts to move the results. Returns true once the worker has no files that a job needs. */
 static bool release_files(struct worker *w, uint32_t lease_ms, struct outbox *outbox)
 {
+	if (promised_next(&w->spool, &(struct promised_cursor){0}))
+		moves_continue(w, w->now_us + lease_ms * UINT64_C(1000));
 	struct promised_cursor held = {0};
 	const bool has_results = promised_next_unmoved(&w->spool, &held);
 	const bool is_stuck = has_results && held.results->move_state != MOVE_PENDING;
@@ -30,8 +32,6 @@ static bool release_files(struct worker *w, uint32_t lease_ms, struct outbox *ou
 		warn_once(w, held.attempt.job, move_state_reason(held.results->move_state), outbox);
 	else if (w->workdirs.count > 0 && !has_results)
 		warn_once(w, w->workdirs.items[0].job, "it can continue here", outbox);
-	if (has_results)
-		moves_continue(w, w->now_us + lease_ms * UINT64_C(1000));
 	return !has_results && w->workdirs.count == 0;
 }
 

@@ -11,11 +11,17 @@
 /* Lets the client that began a drain count the results first. */
 #define DRAIN_DELAY_US UINT64_C(1000000)
 
-/* Forget the failures, because their cause may have passed. */
+/* The cause of a failure may have passed, and a copy may have been lost. */
+static void forget_states(struct worker *w)
+{
+	for (struct promised_cursor held = {0}; promised_next(&w->spool, &held);)
+		held.results->move_state = MOVE_PENDING;
+	w->moves.has_states = false;
+}
+
 static void begin_round(struct worker *w, uint64_t delay_us)
 {
-	for (struct promised_cursor held = {0}; promised_next_unmoved(&w->spool, &held);)
-		held.results->move_state = MOVE_PENDING;
+	forget_states(w);
 	/* From the wall clock, so that it differs after a restart. */
 	w->moves.round = max_u64(w->moves.round + 1, w->wall_us);
 	w->moves.answered_us = w->now_us;
@@ -82,6 +88,8 @@ uint64_t moves_deadline_us(const struct worker *w)
 
 void moves_turn(struct worker *w, struct outbox *outbox)
 {
+	if (w->moves.has_states && w->now_us >= w->moves.until_us)
+		forget_states(w);
 	if (w->now_us < moves_deadline_us(w))
 		return;
 	struct result_moves moves = {.fence = w->spool.highest_fence,
@@ -125,6 +133,7 @@ void moves_handle_states(struct worker *w, const struct event *event)
 			: w->moves.until_us == UINT64_MAX && !moves.is_leaving)
 		return; /* it answers a request of an earlier round */
 	w->moves.answered_us = w->now_us;
+	w->moves.has_states = true;
 	for (uint32_t i = 0; i < moves.count; i++) {
 		const struct result_move *move = &moves.items[i];
 		struct promised_cursor held;

@@ -9,6 +9,7 @@ struct worker_moves {
 	uint64_t answered_us;    /* of the last list of states, or the start */
 	uint64_t unreachable_us; /* the first MOVE_UNREACHABLE since a success, or 0 */
 	uint64_t round;          /* see struct result_moves */
+	bool has_states;         /* an archive may not be MOVE_PENDING */
 };
 
 struct worker;

@@ -240,7 +240,6 @@ static void keep_for_dependent(struct spool *s, struct attempt attempt, uint64_t
 		return;
 	struct stored_result *result = entry ? &entry->results : &output.results;
 
-	result->move_state = MOVE_PENDING; /* whatever copy it had is gone or outdated */
 	if (result->move_state == MOVE_DONE)
 		result->move_state = MOVE_PENDING;
 	if (result->state == RESULT_NONE)

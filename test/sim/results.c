@@ -146,8 +146,11 @@ static bool download(struct sim *s, struct id job, struct result_source *source)
 	results_reader_init(&reader, source, false);
 	while (!results_reader_is_done(&reader)) {
 		results_reader_encode(&reader, &arguments);
-		if (call(s, host_of(s, reader.source.worker), RPC_OUTPUT, OK, &body) != EXIT_OK ||
-		    results_reader_take(&reader, body, &entries) != OK)
+		const int code = call(s, host_of(s, reader.source.worker), RPC_OUTPUT, OK, &body);
+
+		if (code != EXIT_OK && results_reader_switch_to_copy(&reader))
+			continue;
+		if (code != EXIT_OK || results_reader_take(&reader, body, &entries) != OK)
 			break;
 		if (!bytes_equal(entries,
 				 bytes_of(archive_of(job).data + reader.offset - entries.len,

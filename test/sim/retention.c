@@ -226,15 +226,10 @@ static void read_through_api(struct sim *s)
 
 static void download_with_old_client(struct sim *s)
 {
-	const bool is_complete = one_in(3);
-	const int number = pick_needed(s);
-
-	if (number >= 0 && history.jobs[number].may_be_copied)
-		return; /* it confirms only by reading from the worker, and may get the copy */
-	if (is_complete)
-		download_job(s, number, DOWNLOAD_OLD_COMPLETE, SEEN_OLD_COMPLETE);
+	if (one_in(3))
+		download_job(s, pick_needed(s), DOWNLOAD_OLD_COMPLETE, SEEN_OLD_COMPLETE);
 	else
-		download_job(s, number, DOWNLOAD_OLD_PARTIAL, SEEN_OLD_PARTIAL);
+		download_job(s, pick_needed(s), DOWNLOAD_OLD_PARTIAL, SEEN_OLD_PARTIAL);
 }
 
 static void delete_results(struct sim *s)

@@ -280,11 +280,14 @@ static bool on_read_failure(struct api_call *call, const struct rpc_response *re
 		api_is_transient(response) &&
 		(r->reader.source.was_lost || r->reader.source.worker_is_removed);
 
+	if ((is_not_found || api_is_transient(response)) &&
+	    results_reader_switch_to_copy(&r->reader)) {
+		continue_stream(call->x);
+		return true;
+	}
 	if (!is_not_found && !is_worker_lost)
 		return false;
-	if (results_reader_switch_to_copy(&r->reader))
-		continue_stream(call->x);
-	else if (is_not_found && results_reader_ask_for_copy(&r->reader, api_arguments(call)))
+	if (is_not_found && results_reader_ask_for_copy(&r->reader, api_arguments(call)))
 		locate_copy(call);
 	else if (is_not_found || results_reader_gives_up(&r->reader))
 		fail_source(call, response->error, !is_not_found);

@@ -22,8 +22,8 @@
 #define ERROR_STOPPED                                                                              \
 	"the job is stopped; `witan job resume` continues it, and `witan job cancel` ends it"
 
-/* Set the nodes from which a client should read the archive, which is listed with its worker. The other one
- * is the fallback, unless the schedulers have two pinned copies. */
+/* Set the nodes from which a client should read the archive. Its worker comes first, because only that
+ * notes who has received it. */
 static void choose_nodes(const struct director *d, struct result_source *source)
 {
 	const struct worker_entry *worker = worker_table_find(&d->workers, source->worker);
@@ -32,8 +32,7 @@ static void choose_nodes(const struct director *d, struct result_source *source)
 	if (!result_copy_find(d->map, source->attempt, &copy) || !copy_state_is_stored(copy.state))
 		return;
 	source->copy_node = d->config.self;
-	if (!worker || !worker_entry_is_attached(worker) ||
-	    (!copy.is_spare && copy.state == COPY_REPLICATED))
+	if (!worker || !worker_entry_is_attached(worker))
 		source->worker = d->config.self;
 }
 

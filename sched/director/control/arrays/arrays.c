@@ -457,9 +457,11 @@ static bool may_overtake(const struct director *d, const struct job_entry *entry
 	return results_are_released(d, entry);
 }
 
-/* Prune up to `max` of the oldest elements with this outcome. Returns NULL if none can go. */
+/* Prune up to `max` of the oldest elements with this outcome. Behind a needed one, they must have ended
+ * before `overtake_before_us`. Returns NULL if none can go. */
 static struct pending_batch *prune_elements(struct director *d, struct array_state *elements,
-					    enum element_outcome kind, uint32_t max, bool is_purge)
+					    enum element_outcome kind, uint32_t max,
+					    uint64_t overtake_before_us, bool is_purge)
 {
 	struct job_list *list = &elements->ended[kind];
 	struct job_entry *pruned[PRUNE_BATCH_MAX];
@@ -479,6 +481,8 @@ static struct pending_batch *prune_elements(struct director *d, struct array_sta
 			if (!searches)
 				break;
 			has_passed_needed = true;
+		} else if (has_passed_needed && entry->ended_us >= overtake_before_us) {
+			break;
 		} else if (has_passed_needed && !may_overtake(d, entry)) {
 			continue;
 		} else if (may_prune(d, &array, entry, is_purge)) {
@@ -515,7 +519,8 @@ static struct pending_batch *prune_elements(struct director *d, struct array_sta
 
 /* Like prune_elements(), for an array that stays. */
 static struct pending_batch *trim_array(struct director *d, struct array_state *elements,
-					enum element_outcome kind, uint64_t count)
+					enum element_outcome kind, uint64_t count,
+					uint64_t overtake_before_us)
 {
 	if (count == 0)
 		return NULL;
@@ -525,7 +530,8 @@ static struct pending_batch *trim_array(struct director *d, struct array_state *
 	if (kind == ELEMENT_SUCCEEDED &&
 	    dependency_index_has_dependents(&d->jobs.inputs, elements->job))
 		return NULL;
-	return prune_elements(d, elements, kind, (uint32_t)MIN(count, PRUNE_BATCH_MAX), false);
+	return prune_elements(d, elements, kind, (uint32_t)MIN(count, PRUNE_BATCH_MAX),
+			      overtake_before_us, false);
 }
 
 static struct pending_batch *prune_by_age(struct director *d, struct array_history *history,
@@ -537,7 +543,7 @@ static struct pending_batch *prune_by_age(struct director *d, struct array_histo
 
 	for (uint32_t left = SWEEP_PER_TURN; elements && !batch && left > 0; left--) {
 		if (job_list_first(&elements->ended[kind])->ended_us + keep_us < now_us)
-			batch = trim_array(d, elements, kind, PRUNE_BATCH_MAX);
+			batch = trim_array(d, elements, kind, PRUNE_BATCH_MAX, now_us - keep_us);
 		elements = array_history_next(elements, kind);
 	}
 	if (elements && !batch) {
@@ -563,8 +569,8 @@ static struct pending_batch *prune_by_count(struct director *d, const struct arr
 		struct share_item *item = TAILQ_FIRST(&shares->by_amount[rank]->items);
 
 		for (uint32_t left = SWEEP_PER_TURN; loss > 0 && item && left > 0; left--) {
-			struct pending_batch *batch =
-				trim_array(d, array_state_of_share_item(item, kind), kind, loss);
+			struct pending_batch *batch = trim_array(
+				d, array_state_of_share_item(item, kind), kind, loss, UINT64_MAX);
 
 			if (batch)
 				return batch;
@@ -595,8 +601,8 @@ static struct pending_batch *prune_by_size(struct director *d, const struct arra
 
 			if (elements->spec_size * count->amount < bytes->amount)
 				continue;
-			struct pending_batch *batch =
-				trim_array(d, elements, kind, howmany(loss, elements->spec_size));
+			struct pending_batch *batch = trim_array(
+				d, elements, kind, howmany(loss, elements->spec_size), UINT64_MAX);
 
 			if (batch)
 				return batch;
@@ -644,7 +650,7 @@ bool arrays_purge_elements(struct director *d, struct job_entry *entry, uint64_t
 	for (enum element_outcome kind = ELEMENT_SUCCEEDED; kind < ELEMENT_OUTCOME_COUNT && !batch;
 	     kind++)
 		if (elements->ended[kind].count > 0)
-			batch = prune_elements(d, elements, kind, PRUNE_BATCH_MAX, true);
+			batch = prune_elements(d, elements, kind, PRUNE_BATCH_MAX, 0, true);
 	*token = batch ? batch->token : *token;
 	return false;
 }
