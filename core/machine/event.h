@@ -197,6 +197,7 @@ struct event {
 			bool awaits_packer; /* an EVENT_SPAWNED for its slot follows */
 			/* Where its result files stay, because they could not be packed; or NULL. */
 			const char *unpacked_directory;
+			uint64_t cached_bytes; /* not 0: its workdir stays as cache */
 			bool clean;         /* it wrote nothing, and its directory was recycled */
 			bool output_lost;   /* some output could not be written to disk */
 			uint8_t file_fault; /* an enum file_fault, from its supervisor */

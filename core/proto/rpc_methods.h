@@ -270,7 +270,8 @@ struct rpc_method_info {
 	/* array_reader_request -> nothing */                                                             \
 	X(RPC_ARRAY_READER, 242, ROUTE_DIRECTOR, ACCESS_OPERATOR, .repeatable = true)                     \
 	/* job_pack_request -> submit_response */                                                         \
-	X(RPC_JOB_PACK, 247, ROUTE_DIRECTOR, ACCESS_OPERATOR, .cost = COST_SMALL, .repeatable = true)     \
+	X(RPC_JOB_PACK, 247, ROUTE_DIRECTOR, ACCESS_OPERATOR, .cost = COST_SMALL,                         \
+	  .repeatable = true, .level = 10)                                                                \
 	/* -> held_results (sched/proto/results/held_results.h): those that the node knows as promised */ \
 	X(RPC_NODE_RESULTS, 146, ROUTE_NODE, ACCESS_ADMIN)                                                \
 	/* worker_admin_request -> held_results, from the records; an operator gets its own */            \

@@ -11,6 +11,7 @@
 #include "core/base/minmax.h"
 #include "core/os/disk_capacity.h"
 #include "core/os/fd.h"
+#include "core/os/tree_usage.h"
 #include "sched/archive/checkpoint.h"
 #include "sched/archive/create.h"
 #include "sched/archive/extract.h"
@@ -350,6 +351,63 @@ static enum save_outcome save_results(bool is_final, struct output_gaps *gaps)
 
 /* --- A full disk --- */
 
+/* The disk may compress a file, or have holes in it. */
+static void add_size(void *context, const struct stat *st)
+{
+	*(uint64_t *)context += min_u64((uint64_t)st->st_size, (uint64_t)st->st_blocks * 512);
+}
+
+static void add_share(void *context, const struct stat *st)
+{
+	*(uint64_t *)context += (uint64_t)st->st_blocks * 512 / max_u64(st->st_nlink, 1);
+}
+
+static void note_match(void *context, const char *name)
+{
+	(void)name;
+	*(bool *)context = true;
+}
+
+static bool has_missed_path(void)
+{
+	for (struct bytes rest = submitted.plan->required; rest.len > 0;) {
+		const struct bytes pattern = bytes_split(rest, '\n', &rest);
+		bool has_match = bytes_equal(pattern, BYTES("."));
+
+		list_result_names(pattern, submitted.link_copies, note_match, &has_match);
+		if (!has_match)
+			return true;
+	}
+	return false;
+}
+
+/* If the directory is going to stay, its other files can be fetched. So they go only if the job has all
+ * its results, and if the archive then fits. */
+static bool should_prune_workdir(void)
+{
+	const struct files_plan *plan = submitted.plan;
+	struct tree_usage all = {0};
+	uint64_t archive_size = 0, results_size = 0;
+	struct disk_capacity disk;
+	struct stat written = {0};
+
+	if (!plan->is_private || plan->checkpoint)
+		return plan->is_private;
+	if (plan->may_keep_directory && has_missed_path())
+		return false;
+	AUTO_FD workdir = open(".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+
+	tree_usage_add(workdir, ".", &all);
+	list_packed_results(plan->download, submitted.link_copies, add_size, &archive_size);
+	list_results(plan->download, add_share, &results_size);
+	(void)fstat(FILES_RESULTS_FD, &written);
+	(void)disk_capacity_read(FILES_RESULTS_FD, &disk);
+	const uint64_t room = disk.bytes.free + (uint64_t)written.st_blocks * 512;
+
+	return disk.bytes.total == 0 ||
+	       archive_size <= room + all.bytes - min_u64(all.bytes, results_size);
+}
+
 static void make_room(void *image)
 {
 	const struct files_plan *plan = submitted.plan;
@@ -359,18 +417,14 @@ static void make_room(void *image)
 		attempt_image_empty_root(image);
 	if (plan->checkpoint)
 		checkpoint_list_patterns(plan->checkpoint, &checkpoint);
-	spare_files_delete(plan->is_private, plan->download, buffer_bytes(&checkpoint));
+	spare_files_delete(false, plan->download, buffer_bytes(&checkpoint));
+	if (should_prune_workdir())
+		spare_files_delete(true, plan->download, buffer_bytes(&checkpoint));
 }
 
 static void allow_deletion(struct attempt_image *image)
 {
 	results_writer_on_full_disk(make_room, image);
-}
-
-/* The disk may compress a file, or have holes in it. */
-static void add_size(void *context, const struct stat *st)
-{
-	*(uint64_t *)context += min_u64((uint64_t)st->st_size, (uint64_t)st->st_blocks * 512);
 }
 
 /* The job may have been killed for filling the disk, which a hopeless try would do again. */

@@ -58,6 +58,8 @@ struct job_results {
 	 * job has not ended or ended below SCHEMA_TERMS, and for an element that was not read. */
 	uint64_t until_us;
 	bool was_read; /* the term is that of a read */
+	uint32_t
+		directory_attempt; /* the last attempt whose worker has cached its directory, or 0 */
 };
 
 /* Of the attempts whose files outlast them; see output_verdict.h. */

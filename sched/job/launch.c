@@ -49,6 +49,16 @@ static uint32_t encode_other_variables(struct pack *p, struct bytes env,
 	return kept;
 }
 
+bool launch_is_packing_job(const struct job_spec *spec)
+{
+	struct unpack u;
+
+	if (!spec->is_admin_exec || spec->command.len == 0 ||
+	    unpack_init_array(&u, spec->command) != 1)
+		return false;
+	return bytes_equal(unpack_text(&u, JOB_TEXT_MAX), BYTES(PACK_COMMAND));
+}
+
 struct bytes launch_environment(const struct job *job, struct launch_variables *added,
 				struct buffer *scratch)
 {

@@ -3,6 +3,13 @@
 
 #include "sched/job/job.h"
 
+/* The command of a packing job, for listings. No such program exists. */
+#define PACK_COMMAND "witan-pack-directory"
+
+/* Whether the director has submitted it for `job fetch` (sched/director/rpc/job_pack.c). An admin could
+ * imitate that, but nobody else. */
+bool launch_is_packing_job(const struct job_spec *spec);
+
 struct output_path {
 	char s[OUTPUT_PATH_MAX];
 };

@@ -90,6 +90,7 @@ void slot_set_gaps(struct slot *slot, const struct event *event)
 					 .unwritten = event->exited.unwritten_outputs};
 
 	owned_gaps_assign(&slot->gaps, gaps);
+	slot->result.cached_bytes = event->exited.cached_bytes;
 }
 
 void slot_end(struct keeper *k, struct slot *slot, const char *unpacked_directory, uint64_t now_us,

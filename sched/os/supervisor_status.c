@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "core/base/bytes.h"
+#include "core/base/bytes_ops.h"
 #include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "core/os/fd.h"
@@ -30,7 +31,8 @@ struct status_page {
 	_Atomic uint8_t is_measured;
 	struct shared_bitmap missing, unwritten;
 	_Atomic uint8_t data_loss;
-	uint8_t reserved[39];
+	uint8_t cached_bytes[8];
+	uint8_t reserved[31];
 };
 
 static struct status_page *own_page; /* a process has one attempt */
@@ -126,6 +128,12 @@ void supervisor_status_set_gaps(struct output_gaps gaps)
 	own_page->is_measured = gaps.is_measured;
 }
 
+void supervisor_status_set_cached_bytes(uint64_t bytes)
+{
+	if (own_page)
+		put_u64(own_page->cached_bytes, bytes);
+}
+
 /* --- The keeper and the launcher --- */
 
 /* The write allocates the page now. A job at its memory limit could not. */
@@ -188,6 +196,7 @@ struct supervisor_status status_reader_read(const struct status_reader *reader, 
 		.fault = known_or_zero(page->fault, START_FAULT_SETUP),
 		.packing = known_or_zero(page->packing, PACKING_DONE),
 		.data_loss = known_or_zero(page->data_loss, DATA_LOSS_RESULTS),
+		.cached_bytes = min_u64(get_u64(page->cached_bytes), BLOB_SIZE_MAX),
 		.gaps = {.missing = read_bitmap(&page->missing),
 			 .is_incomplete = page->is_incomplete != 0,
 			 .is_measured = page->is_measured != 0,

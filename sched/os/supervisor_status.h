@@ -41,6 +41,8 @@ struct supervisor_status {
 	enum packing_state packing;
 	enum data_loss data_loss;
 	struct output_gaps gaps; /* borrows from the reader's page */
+	uint64_t
+		cached_bytes; /* not 0: the size of the private workdir, which is to stay as cache */
 };
 
 /* --- The supervisor --- */
@@ -57,6 +59,7 @@ void supervisor_status_set_fault(enum start_fault fault);
 void supervisor_status_set_packing(enum packing_state packing);
 void supervisor_status_set_data_loss(enum data_loss loss);
 void supervisor_status_set_gaps(struct output_gaps gaps);
+void supervisor_status_set_cached_bytes(uint64_t bytes);
 
 /* --- The keeper and the launcher --- */
 

@@ -11,14 +11,25 @@
 
 #include "core/base/bytes_ops.h"
 #include "core/base/id.h"
+#include "core/base/minmax.h"
 #include "core/os/directory.h"
 #include "core/os/fd.h"
+#include "core/os/tree_usage.h"
 #include "sched/image/upload_overlay.h"
 #include "sched/proto/exec/reserved_variables.h"
 #include "sched/proto/files/job_files.h"
 #include "sched/report/report.h"
 
 #define ATTEMPT_NAME_MAX (ID_TEXT_LEN + 32u)
+
+uint64_t kept_directory_measure(void)
+{
+	struct tree_usage usage = {0};
+	AUTO_FD fd = directory_open(AT_FDCWD, ".");
+
+	tree_usage_add(fd, ".", &usage);
+	return max_u64(usage.bytes, 1);
+}
 
 static bool is_attempt_name(const char *name)
 {
@@ -47,6 +58,11 @@ static bool enter_private(char *attempt, struct kept_directory *out)
 		return false;
 	for (char *c = attempt; (c = strchr(c, '.'));)
 		*c = '_';
+	snprintf(path, sizeof(path), "../" LAUNCHER_CACHED_PREFIX "%s", attempt);
+	if (enter(path, out))
+		return true;
+	if (errno != ENOENT)
+		return false;
 	snprintf(path, sizeof(path), "../" LAUNCHER_UNPACKED_PREFIX "%s", attempt);
 	return enter(path, out);
 }
@@ -67,7 +83,8 @@ static bool enter_shared(const char *name, struct kept_directory *out)
 
 static bool report_gone(void)
 {
-	return report("the job's directory is no longer on its worker");
+	return report("the job's directory is no longer on its worker; it goes when its room is "
+		      "needed, or for age");
 }
 
 bool kept_directory_enter(const char *source, struct kept_directory *out)

@@ -11,6 +11,8 @@ struct kept_directory {
 	struct stat st;
 };
 
+/* The room that the current directory takes, for a supervisor whose job has missed a path. Never 0. */
+uint64_t kept_directory_measure(void);
 /* Change from the packing job's own workdir to the directory that SOURCE_VARIABLE names. */
 bool kept_directory_enter(const char *source, struct kept_directory *out);
 /* False if its eviction has begun, so that files may have been missed. */

@@ -159,6 +159,7 @@ bool plan_take_variables(struct files_plan *files)
 				     .rereads = take_variable(REREAD_VARIABLE) != NULL,
 				     .only_packs = for_job == NULL,
 				     .is_private = take_variable(PRIVATE_VARIABLE) != NULL,
+				     .may_keep_directory = take_variable(KEEP_VARIABLE) != NULL,
 				     .source = take_variable(SOURCE_VARIABLE)};
 	if (files->source) /* it works in another job's directory, where it must delete nothing */
 		files->is_private = false;

@@ -18,6 +18,7 @@ struct files_plan {
 	bool rereads;              /* see REREAD_VARIABLE */
 	bool only_packs;           /* see PACK_VARIABLE */
 	bool is_private;           /* see PRIVATE_VARIABLE */
+	bool may_keep_directory;   /* see KEEP_VARIABLE */
 	const char *source;        /* the value of SOURCE_VARIABLE, or NULL */
 };
 

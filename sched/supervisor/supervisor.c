@@ -71,8 +71,9 @@ static bool was_killed(struct command_end end)
 }
 
 /* Tells the keeper what the archive lacks, and whether the files have to stay. Returns whether every
- * file could be saved. */
-static bool save_results(const struct file_steps *files, bool is_final, bool are_files_whole)
+ * file could be saved. With `may_keep`, the directory stays as cache if a required path was missed. */
+static bool save_results(const struct file_steps *files, bool is_final, bool are_files_whole,
+			 bool may_keep)
 {
 	struct output_gaps gaps = {.is_incomplete = !are_files_whole};
 
@@ -85,6 +86,9 @@ static bool save_results(const struct file_steps *files, bool is_final, bool are
 		supervisor_status_set_packing(PACKING_DONE);
 	else if (is_final)
 		supervisor_status_set_packing(PACKING_FAILED);
+	if (may_keep && outcome != SAVED_NOTHING &&
+	    (gaps.missing.len > 0 || gaps.unwritten.len > 0))
+		supervisor_status_set_cached_bytes(kept_directory_measure());
 	return outcome == SAVED_ALL;
 }
 
@@ -98,7 +102,7 @@ static void await_descendants(const struct job_plan *plan, const struct file_ste
 	if (was_ended_by_warning(end))
 		descendants_signal(plan->warn_signal);
 	if (files && plan->files.download.len > 0) /* in case one of them stays until SIGKILL */
-		(void)save_results(files, false, false);
+		(void)save_results(files, false, false, false);
 	while (wait(NULL) > 0)
 		continue;
 }
@@ -115,7 +119,10 @@ static void await_descendants(const struct job_plan *plan, const struct file_ste
 	if (plan->image.overlays_upload)
 		upload_overlay_enter_changes();
 	files->allow_deletion(NULL);
-	_exit(files->resume(plan) && save_results(files, true, false) ? EXIT_OK : EXIT_RUN_FAILED);
+	if (!files->resume(plan) ||
+	    !save_results(files, true, false, plan->files.may_keep_directory))
+		_exit(EXIT_RUN_FAILED);
+	_exit(EXIT_OK);
 }
 
 /* The whole of a packing job. Its own workdir is empty, so it asks neither for a packer nor that the
@@ -168,7 +175,9 @@ static int finish(const struct job_plan *plan, const struct file_steps *files,
 	else if (saves_checkpoint)
 		files->save_checkpoint();
 	const bool has_all_results =
-		plan->files.download.len == 0 || save_results(files, true, are_files_whole);
+		plan->files.download.len == 0 ||
+		save_results(files, true, are_files_whole,
+			     plan->files.may_keep_directory && !saves_checkpoint);
 
 	if (WIFSIGNALED(end.status) && WTERMSIG(end.status) == FILES_DAMAGE_SIGNAL)
 		return W_EXITCODE(128 + FILES_DAMAGE_SIGNAL, 0);

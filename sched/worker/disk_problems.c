@@ -84,8 +84,8 @@ static void list_unpacked(const struct worker *w, struct problem_list *list)
 		id_text(job).s);
 
 	snprintf(problem->remedy, sizeof(problem->remedy),
-		 "`witan job show %.8s` says where they are; copy them, then: witan job "
-		 "delete-results %.8s",
+		 "have its owner fetch them, or copy them from where `witan job show %.8s` says; "
+		 "then: witan job delete-results %.8s",
 		 id_text(job).s, id_text(job).s);
 }
 

@@ -70,12 +70,28 @@ uint64_t disk_space_deadline_us(const struct worker *w)
 				   : next_measurement_us(w);
 }
 
+/* They go before any output. Those of accounts are in launcher_dir, which may be on another disk. */
+static bool evict_directories(struct worker *w, uint64_t free_bytes, struct outbox *outbox)
+{
+	const uint64_t launcher_size = w->keeper_status.launcher_disk.total_bytes;
+	const uint64_t low_bytes = disk_low_bytes(w->space.disk_size);
+
+	if (free_bytes < low_bytes)
+		return cached_directories_free(&w->spool.directories, low_bytes - free_bytes,
+					       outbox);
+	if (launcher_size > 0 &&
+	    w->keeper_status.launcher_disk.free_bytes < disk_low_bytes(launcher_size))
+		return cached_directories_free(&w->spool.directories, 0, outbox);
+	return false;
+}
+
 static void evict_output(struct worker *w, uint64_t free_bytes, struct outbox *outbox)
 {
 	if (w->now_us < w->space.next_eviction_us)
 		return;
 	w->space.next_eviction_us = w->now_us + INTERVAL_US / 2;
-	output_retention_handle_free_space(w, free_bytes, outbox);
+	if (!evict_directories(w, free_bytes, outbox))
+		output_retention_handle_free_space(w, free_bytes, outbox);
 }
 
 /* A lower figure may only lack the directory of a job that has ended, and is about to be deleted. */
@@ -136,6 +152,7 @@ bool disk_space_handle_read(struct worker *w, const struct event *event, struct 
 	if (w->space.token == 0 || event->read.token != w->space.token)
 		return false;
 	w->space.token = 0;
+	cached_directories_expire(&w->spool.directories, output_retention_cutoff_us(w), outbox);
 	w->space.sampled_us = w->now_us;
 	w->space.has_waiter = false;
 	if (free_bytes > 0)

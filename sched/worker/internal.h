@@ -279,6 +279,8 @@ void workdirs_handle_report_ack(struct worker *w, const struct report_ack *ack,
 				struct outbox *outbox);
 /* Send REPORT_IDLE_WORKDIR, if attached. */
 void workdirs_ask_director(struct worker *w, struct attempt about, struct outbox *outbox);
+/* Evict the cached directories that exceed their room. Call at once after adding one. */
+void workdirs_trim_cache(struct worker *w, struct outbox *outbox);
 /* Report idle workdirs when due, and remove those beyond the limit. */
 void workdirs_turn(struct worker *w, struct outbox *outbox);
 uint64_t workdirs_deadline_us(const struct worker *w);

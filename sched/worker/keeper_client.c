@@ -578,6 +578,20 @@ static uint64_t stored_bytes(const struct worker *w, const struct spool_entry *e
 	return min_u64(exited->out_size, max) + min_u64(exited->err_size, max);
 }
 
+static void cache_directory(struct worker *w, const struct spool_entry *entry, uint64_t bytes,
+			    struct outbox *outbox)
+{
+	const struct cached_directory directory = {
+		.attempt = entry->attempt,
+		.owner = result_checks_hash_owner(entry->label.owner),
+		.bytes = bytes,
+		.ended_wall_us = entry->ended_wall_us};
+
+	cached_directories_add(&w->spool.directories, &directory, outbox);
+	workdirs_trim_cache(w, outbox);
+	w->next_retention_us = 0;
+}
+
 static void handle_exited(struct worker *w, const struct keeper_message *message,
 			  struct outbox *outbox)
 {
@@ -612,6 +626,8 @@ static void handle_exited(struct worker *w, const struct keeper_message *message
 		min_u64(entry->dropped_bytes, stored_bytes(w, entry, &message->exited));
 	buffer_must_append(&entry->out_tail, message->exited.lost_out_tail);
 	buffer_must_append(&entry->err_tail, message->exited.lost_err_tail);
+	if (message->exited.cached_bytes > 0)
+		cache_directory(w, entry, message->exited.cached_bytes, outbox);
 	entry->usage = (struct resource_usage){message->exited.cpu_us, message->exited.peak_memory};
 	entry->clean = message->exited.clean && !entry->assignment_written;
 	spool_entry_set_reason(

@@ -319,6 +319,8 @@ static void apply_state(struct worker *w, const struct result_check *check, stru
 	const bool keeps =
 		check->state == RESULT_PROMISED && state == RESULT_SENT && check->owner == 0;
 
+	if (check->state == RESULT_NONE)
+		cached_directories_evict(&w->spool.directories, check->attempt, outbox);
 	if (check->state == RESULT_SENT)
 		promised_mark_received(&w->spool, check->attempt, outbox);
 	if (releases || deletes || keeps) {

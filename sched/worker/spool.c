@@ -343,7 +343,7 @@ static bool is_held_by_reader(const struct spool *s, const struct spool_entry *e
 
 uint64_t spool_retained_bytes(const struct spool *s)
 {
-	uint64_t bytes = s->idle_bytes;
+	uint64_t bytes = s->idle_bytes + s->directories.bytes;
 
 	for (uint32_t i = s->idle_count; i < s->count; i++)
 		if (is_finished(s->entries[i]) && !is_held_by_reader(s, s->entries[i]))

@@ -2,6 +2,7 @@
  *
  *   spool/epoch                  highest epoch seen
  *   spool/holds                  readers' holds on output (output_holds.h)
+ *   spool/directories            the workdirs that stay as cache (cached_directories.h)
  *   spool/JOB.STEP.NUMBER/
  *       order                    assignment, accept time and boot id, while waiting to start
  *       out, err                 job output, written by the keeper
@@ -10,7 +11,7 @@
  *       released                 the result files may be evicted (unfetched.h)
  *       delivered                a client or dependent has read all of them
  *       work/                    private workdir, if the attempt has one
- *       unpacked/                what that was, if its result files could not be packed
+ *       unpacked/                what that was, if its files could not be packed, or as cache
  *       status                   result, once acknowledged or after a second without that
  *   spool/tmp-KEY/               temporary directory (sched/proto/exec/job_tmpdir.h)
  *   spool/JOB.RUN/               workdir shared by a job's steps (workdir_table.h)
@@ -37,6 +38,7 @@
 #include "sched/proto/messages/worker_protocol.h"
 #include "sched/proto/results/held_results.h"
 #include "sched/proto/results/save_failure.h"
+#include "sched/worker/cached_directories.h"
 #include "sched/worker/evictable_output.h"
 #include "sched/worker/outage_deadline.h"
 #include "sched/worker/retained_output.h"
@@ -232,6 +234,7 @@ struct spool {
 	SLIST_HEAD(spool_bucket, spool_entry) buckets[SPOOL_BUCKETS]; /* the entries, by attempt */
 	/* Older attempts that have left the table. */
 	struct evictable_outputs evictable;
+	struct cached_directories directories;
 	struct retained_outputs promised;
 	bool has_unmeasured;        /* an entry may be `is_unmeasured` */
 	bool is_loading;            /* `promised` is not sorted yet */
@@ -263,7 +266,7 @@ void spool_remove(struct spool *s, struct spool_entry *entry);
 void spool_park_idle(struct spool *s);
 /* Make an idle entry active again. */
 void spool_unpark(struct spool *s, struct spool_entry *entry);
-/* Estimated disk usage of all finished attempts. */
+/* Estimated disk usage of all finished attempts, with their cached directories. */
 uint64_t spool_retained_bytes(const struct spool *s);
 const struct retained_output *spool_find_retained(const struct spool *s, struct attempt attempt);
 /* Forget the next attempt that is due for eviction and return it in `out`; the caller deletes its

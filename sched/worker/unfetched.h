@@ -14,7 +14,7 @@ void promised_admit(struct spool *s, struct spool_entry *entry, struct bytes hea
 		    struct outbox *outbox);
 /* For an archive that is found after its status was lost. It replaces none. */
 void promised_add(struct spool *s, struct spool_entry *entry, struct bytes header);
-/* The same for files that could not be packed. A release deletes them, since nobody can fetch them. */
+/* The same for files that could not be packed. A release deletes them. */
 void promised_add_unpacked(struct spool *s, struct spool_entry *entry);
 /* One of the jobs that have such files, or id_none. */
 struct id promised_find_unpacked(const struct spool *s);

@@ -1,9 +1,11 @@
-/* Lifecycle of shared workdirs: tracks their use, asks the director about idle ones, and removes
- * them. */
+/* Lifecycle of shared workdirs: tracks their use, asks the director about idle ones and about cached
+ * private ones, and removes them. */
 #include "core/base/minmax.h"
 #include "sched/worker/internal.h"
+#include "sched/worker/unfetched.h"
 
 #define IDLE_REPORT_INTERVAL_US UINT64_C(60000000)
+#define TRIM_INTERVAL_US        (10 * SECOND_US)
 
 /* Whether a step of the job has been accepted here and has not ended. */
 static bool is_used(const struct worker *w, const struct workdir *workdir)
@@ -50,9 +52,82 @@ static void remove_workdir(struct worker *w, struct workdir *workdir, struct out
 	workdir_table_remove(&w->workdirs, workdir);
 }
 
+static void ask_about_run(struct worker *w, struct id job, uint32_t run, struct outbox *outbox)
+{
+	workdirs_ask_director(w, (struct attempt){.job = job, .step = STEPS_MAX, .number = run},
+			      outbox);
+}
+
+static void handle_ack_for_cache(struct worker *w, const struct report_ack *ack,
+				 struct outbox *outbox)
+{
+	const struct attempt attempt = {.job = ack->attempt.job, .number = ack->attempt.number};
+
+	if (ack->attempt.step == STEPS_MAX && ack->release_workdir)
+		cached_directories_evict(&w->spool.directories, attempt, outbox);
+	else if (cached_directories_include(&w->spool.directories, ack->attempt))
+		ask_about_run(w, attempt.job, attempt.number, outbox);
+}
+
+/* Cached directories may use whatever room is free, but displace output from only half of the room for
+ * cache. */
+void workdirs_trim_cache(struct worker *w, struct outbox *outbox)
+{
+	struct cached_directories *cached = &w->spool.directories;
+
+	cached->next_trim_us = w->now_us + TRIM_INTERVAL_US;
+	const uint64_t total = spool_retained_bytes(&w->spool);
+
+	if (w->spool_max == 0 || total <= w->spool_max)
+		return;
+	const uint64_t unused = w->spool_max - min_u64(w->spool_max, total - cached->bytes);
+	const uint64_t for_cache =
+		w->spool_max - min_u64(w->spool_max, promised_sum(&w->spool).bytes);
+	const uint64_t allowed = max_u64(unused, for_cache / 2);
+
+	if (cached->bytes > allowed)
+		(void)cached_directories_free(cached, cached->bytes - allowed, outbox);
+}
+
+/* The eviction of an attempt's output takes its directory too. */
+static void forget_evicted(struct worker *w, struct outbox *outbox)
+{
+	for (uint32_t i = w->spool.directories.count; i-- > 0;) {
+		const struct attempt attempt = w->spool.directories.items[i].attempt;
+
+		if (!spool_find(&w->spool, attempt) && !spool_find_retained(&w->spool, attempt))
+			cached_directories_evict(&w->spool.directories, attempt, outbox);
+	}
+}
+
+static uint64_t next_trim_us(const struct worker *w)
+{
+	return w->spool.directories.count > 0 ? w->spool.directories.next_trim_us : UINT64_MAX;
+}
+
+static uint64_t next_cache_question_us(const struct worker *w)
+{
+	if (w->spool.directories.count == 0 || !w->session.attached || !worker_epoch_is_synced(w))
+		return UINT64_MAX;
+	return w->spool.directories.next_question_us;
+}
+
+static void ask_about_cache(struct worker *w, struct outbox *outbox)
+{
+	struct cached_directories *cached = &w->spool.directories;
+
+	if (w->now_us < next_cache_question_us(w))
+		return;
+	cached->next_question_us = w->now_us + IDLE_REPORT_INTERVAL_US;
+	for (uint32_t i = 0; i < cached->count && outbox_has_space(outbox); i++)
+		ask_about_run(w, cached->items[i].attempt.job, cached->items[i].attempt.number,
+			      outbox);
+}
+
 void workdirs_handle_report_ack(struct worker *w, const struct report_ack *ack,
 				struct outbox *outbox)
 {
+	handle_ack_for_cache(w, ack, outbox);
 	for (uint32_t i = w->workdirs.count; ack->release_workdir && i-- > 0;) {
 		struct workdir *workdir = &w->workdirs.items[i];
 
@@ -76,17 +151,18 @@ void workdirs_turn(struct worker *w, struct outbox *outbox)
 {
 	struct workdir *excess;
 
+	if (w->now_us >= next_trim_us(w)) {
+		forget_evicted(w, outbox);
+		workdirs_trim_cache(w, outbox);
+	}
+	ask_about_cache(w, outbox);
 	for (uint32_t i = 0; i < w->workdirs.count; i++) {
 		struct workdir *workdir = &w->workdirs.items[i];
 
 		if (workdir->idle_since_us && w->now_us >= workdir->next_report_us &&
 		    w->session.attached && worker_epoch_is_synced(w)) {
 			workdir->next_report_us = w->now_us + IDLE_REPORT_INTERVAL_US;
-			workdirs_ask_director(w,
-					      (struct attempt){.job = workdir->job,
-							       .step = STEPS_MAX,
-							       .number = workdir->run},
-					      outbox);
+			ask_about_run(w, workdir->job, workdir->run, outbox);
 		}
 	}
 	while (keeper_client_is_ready(w) && (excess = workdir_table_find_excess(&w->workdirs))) {
@@ -99,7 +175,7 @@ void workdirs_turn(struct worker *w, struct outbox *outbox)
 
 uint64_t workdirs_deadline_us(const struct worker *w)
 {
-	uint64_t deadline_us = UINT64_MAX;
+	uint64_t deadline_us = min_u64(next_trim_us(w), next_cache_question_us(w));
 
 	for (uint32_t i = 0;
 	     i < w->workdirs.count && w->session.attached && worker_epoch_is_synced(w); i++)
@@ -125,5 +201,6 @@ enum err workdirs_load(struct worker *w, const struct disk_reader *disk)
 {
 	enum err err = disk->list(disk->self, "spool", load_workdir, w);
 
+	cached_directories_load(&w->spool.directories, disk);
 	return err == ERR_NOT_FOUND ? OK : err;
 }

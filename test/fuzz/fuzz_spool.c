@@ -3,6 +3,7 @@
 #include <stdint.h>
 
 #include "core/base/must.h"
+#include "sched/worker/cached_directories.h"
 #include "sched/worker/spool.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
@@ -19,6 +20,14 @@ static void check_holds(struct bytes file)
 	output_holds_expire(&holds, 1 + OUTPUT_HOLD_MAX_S * SECOND_US);
 	must(holds.count == 0);
 	output_holds_fini(&holds);
+}
+
+static void check_directories(struct bytes file)
+{
+	struct cached_directories directories = {0};
+
+	cached_directories_decode(&directories, file);
+	must(directories.count <= CACHED_DIRECTORIES_MAX);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
@@ -40,6 +49,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	if (spool_epoch_decode(file, &fence) == OK)
 		must(spool_epoch_encode(&fence, &out) == OK);
 	check_holds(file);
+	check_directories(file);
 	buffer_fini(&entry.assignment);
 	buffer_fini(&entry.out_tail);
 	buffer_fini(&entry.err_tail);

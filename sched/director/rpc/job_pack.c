@@ -1,8 +1,10 @@
 /* Request handler for `witan job fetch ID PATH`.
  *
  * It submits a packing job: an ordinary job of the same owner, on the worker that has the directory,
- * whose supervisor packs the paths from there and runs no command. The caller could have submitted the
- * same job, and it passes the same checks, so it can read nothing that their other jobs cannot. */
+ * whose supervisor packs the paths from there and runs no command. It passes the checks of a submission,
+ * so it can read nothing that the owner's other jobs cannot. The files themselves may have made that worker
+ * unhealthy, so it is placed like an admin's exec. That is safe because it runs no code of its owner's,
+ * and takes no sessions. */
 #include <stdio.h>
 #include <string.h>
 
@@ -12,18 +14,16 @@
 #include "sched/director/control/jobs/job_lookup.h"
 #include "sched/director/control/reply.h"
 #include "sched/director/control/results/job_directories.h"
-#include "sched/director/control/role/schema_upgrade.h"
 #include "sched/director/rpc/submit.h"
+#include "sched/job/launch.h"
 #include "sched/job/spec/certified_label.h"
 #include "sched/job/spec/idempotency.h"
 #include "sched/proto/exec/reserved_variables.h"
 
-/* For listings. No such program exists, so a launcher that drops SOURCE_VARIABLE runs nothing. */
-#define PACK_COMMAND "witan-pack-directory"
-
 #define ERROR_NO_DIRECTORY                                                                         \
-	"the job has left no directory; one stays if its files could not be packed, or if it has " \
-	"several steps and has failed"
+	"the job has left no directory; one stays only if it has missed a --download path (the "   \
+	"first ten of an array), if its files could not be packed, or if it has failed and has "   \
+	"several steps"
 
 /* What a packing job's spec borrows from. */
 struct spec_storage {
@@ -56,7 +56,7 @@ static void encode_lists(const struct job *job, const struct result_source *sour
 /* The image is not pulled. It gives the packer the container's users, and confines its links. */
 static void copy_image(const struct job_image *from, struct job_image *to)
 {
-	if (from->reference[0] == '\0')
+	if (job_image_digest(from).len == 0) /* without one, no container has run */
 		return;
 	memcpy(to->reference, from->reference, sizeof(to->reference));
 	snprintf(to->entrypoint, sizeof(to->entrypoint), PACK_COMMAND);
@@ -85,9 +85,6 @@ static void build_spec(const struct job *job, struct bytes download,
 static const char *find_source(const struct director *d, const struct job *job,
 			       struct result_source *source)
 {
-	if (schema_upgrade_committed(d) < SCHEMA_DIRECTORIES)
-		return "the cluster is not fully upgraded, so the directories of jobs cannot be "
-		       "fetched yet";
 	if (job_is_array(job))
 		return "each element of an array has its own directory; name one, as in ID.1";
 	if (!job_state_is_ended(job->state))
@@ -96,6 +93,11 @@ static const char *find_source(const struct director *d, const struct job *job,
 		return ERROR_NO_DIRECTORY;
 	if (worker_table_is_removed(&d->workers, source->worker))
 		return "the job's directory was on a worker that has been removed";
+	const struct worker_entry *worker = worker_table_find(&d->workers, source->worker);
+
+	if (!worker || !worker_entry_is_attached(worker))
+		return "the job's directory is on a worker that is not connected; try again once "
+		       "it is back";
 	return NULL;
 }
 
@@ -138,7 +140,8 @@ void rpc_handle_job_pack(struct director *d, const struct rpc_request *request,
 	const struct submit_origin origin = {
 		.author_uid = request->uid,
 		.digest = idempotency_digest(request->arguments, request->uid),
-		.reply = *reply};
+		.reply = *reply,
+		.is_packing_job = true};
 
 	if (!owner_is_caller(&owner, &reply->caller))
 		reply_refuse(d, reply, EXIT_DENIED,

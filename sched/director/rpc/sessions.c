@@ -6,6 +6,7 @@
 #include "sched/director/control/context.h"
 #include "sched/director/control/workers/worker_command.h"
 #include "sched/director/rpc/handlers.h"
+#include "sched/job/launch.h"
 #include "sched/proto/messages/session_protocol.h"
 
 /* Returns false, having responded, unless the attempt's worker can start a session now. */
@@ -75,6 +76,9 @@ void rpc_handle_session_open(struct director *d, const struct rpc_request *reque
 		reply_refuse(
 			d, reply, EXIT_DENIED,
 			"the job belongs to another user; only its owner and admins may enter it");
+	} else if (launch_is_packing_job(&job.spec)) {
+		reply_refuse(d, reply, EXIT_DENIED,
+			     "the job only packs files, and cannot be entered");
 	} else if (job_state_is_assigned(entry->state) && entry->resolves_image) {
 		reply_refuse_as(d, reply, EXIT_ERROR, RPC_ERROR_NOT_READY, SESSION_AWAITS_IMAGE);
 	} else if (!job_state_is_assigned(entry->state) ||

@@ -121,7 +121,8 @@ void rpc_submit_job(struct director *d, const struct submit_request *submit,
 	/* A key could not tell streamed inputs apart, and would return the result of another. */
 	if (job_spec_is_parallel(&copy.spec) || idempotency_key_is_chosen(submit->key))
 		copy.spec.input = job_stdin_without_session(&copy.spec.input);
-	copy.spec.is_admin_exec = authorize_is_admin_exec(d, &copy.spec, &reply->caller);
+	copy.spec.is_admin_exec =
+		origin->is_packing_job || authorize_is_admin_exec(d, &copy.spec, &reply->caller);
 	limit_checks_fill_defaults(d, owner, &copy.spec);
 	reason = admission_check_job(d, &copy.spec, text, &code);
 	if (reason) {

@@ -14,6 +14,7 @@ struct submit_origin {
 	struct reply_target reply; /* its caller will own the job */
 	/* If set, why a new job is refused. A repeated request still gets its earlier job. */
 	const char *conflict;
+	bool is_packing_job;  /* see job_pack.c */
 	bool has_own_uploads; /* a service's were counted when it was stored */
 };
 

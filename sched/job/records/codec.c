@@ -256,7 +256,8 @@ CODEC_TABLE(job, job,
 		      FIELD_ID(checkpoint.worker),
 		      FIELD_BOOL(checkpoint.awaits_worker),
 		      FIELD_CUSTOM(checkpoint.earlier_blob, blob_id),
-		      FIELD_U32(checkpoint.earlier_attempt)));
+		      FIELD_U32(checkpoint.earlier_attempt)),
+	    FIELDS_IF_SET(FIELD_U32(results.directory_attempt)));
 
 static enum err decode_job(struct bytes record, bool trusts_lists, struct job *out)
 {

@@ -3,11 +3,14 @@
  * its output. */
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/inotify.h>
+#include <sys/stat.h>
 
 #include "core/base/must.h"
 #include "sched/keeper/os/children_internal.h"
 #include "sched/keeper/os/spawn_pool.h"
 #include "sched/os/cgroup.h"
+#include "sched/proto/exec/spool_path.h"
 #include "sched/spawn/job_dirs.h"
 #include "sched/spawn/spawn_copy.h"
 
@@ -47,6 +50,23 @@ const char *child_keep_unpacked_files(struct children *c, const struct child *ch
 	if (child->isolated)
 		janitor_watch_unpacked(&c->janitor, path);
 	return path;
+}
+
+/* An empty directory in the spool stands for the launcher's, so the agent evicts both kinds alike. */
+bool child_cache_workdir(struct children *c, const struct child *child)
+{
+	char marker[PATH_MAX];
+
+	if (!child_keep_unpacked_files(c, child))
+		return false;
+	if (child->packer->launch_order.len == 0)
+		return true;
+	snprintf(marker, sizeof(marker), "%s/../%s", c->janitor.spool,
+		 spool_path(child->attempt, UNPACKED_DIRECTORY).s);
+	if (mkdir(marker, 0755) != 0)
+		return false;
+	(void)inotify_add_watch(c->inotify_fd, marker, MARKER_EVENTS | IN_ONESHOT);
+	return true;
 }
 
 void child_queue_packer(struct children *c, struct child *child, uint64_t now_us)

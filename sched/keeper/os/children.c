@@ -436,15 +436,18 @@ static void describe_memory(struct children *c, struct child *child, uint64_t no
 
 /* witan-launcher reads the same status, and has decided for its own jobs. */
 static void decide_on_files(struct children *c, const struct child *child,
-			    enum packing_state reported, struct event *out)
+			    const struct supervisor_status *status, struct event *out)
 {
 	const enum packing_state packing =
-		child->packer ? packing_outcome(reported, child->is_packer) : PACKING_DONE;
+		child->packer ? packing_outcome(status->packing, child->is_packer) : PACKING_DONE;
 
 	if (child->tree.supervisor == 0)
 		out->exited.awaits_packer = packing == PACKING_DUE;
 	if (packing != PACKING_DONE && !out->exited.awaits_packer)
 		out->exited.unpacked_directory = child_keep_unpacked_files(c, child);
+	if (child->packer && packing == PACKING_DONE && status->cached_bytes > 0 &&
+	    child_cache_workdir(c, child))
+		out->exited.cached_bytes = status->cached_bytes;
 }
 
 /* Call when the leader has been reaped, before the pipes are closed. */
@@ -466,7 +469,7 @@ static void take_supervisor_status(struct children *c, struct child *child, stru
 	out->exited.has_incomplete_outputs = c->gaps.value.is_incomplete;
 	out->exited.unwritten_outputs = c->gaps.value.unwritten;
 	out->exited.has_measured_outputs = c->gaps.value.is_measured;
-	decide_on_files(c, child, status.packing, out);
+	decide_on_files(c, child, &status, out);
 }
 
 /* Kill what is left of a child whose leader is a zombie, and describe its exit. */

@@ -274,6 +274,8 @@ static inline bool children_is_survey(const struct children *c, pid_t pid)
 void child_prepare_packer(struct child *child, const struct spawn_request *spawn);
 /* Returns where they stay, until the next call; or NULL if its directory is not private. */
 const char *child_keep_unpacked_files(struct children *c, const struct child *child);
+/* The same for a workdir that stays as cache. Returns false if it does not. */
+bool child_cache_workdir(struct children *c, const struct child *child);
 /* The child has left `running`. */
 void child_queue_packer(struct children *c, struct child *child, uint64_t now_us);
 void children_start_packers(struct children *c, uint64_t now_us);

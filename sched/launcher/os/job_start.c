@@ -436,10 +436,12 @@ void job_keep_unsaved_files(struct job_starter *s, struct launcher_reply *exit)
 	const struct supervisor_status status = status_reader_read(&job->status, job->mark_fd);
 	const enum packing_state packing = packing_outcome(status.packing, job->is_packer);
 	const bool is_unsaved = packing != PACKING_DONE;
+	const bool is_cache = !is_unsaved && status.cached_bytes > 0;
 
 	exit->awaits_packer = packing == PACKING_DUE;
 	unwatch_status(job);
-	if (is_unsaved && workdirs_keep_private(&s->workdirs, s->attempt, job->directory))
+	if ((is_unsaved || is_cache) &&
+	    workdirs_keep_private(&s->workdirs, s->attempt, is_cache, job->directory))
 		snprintf(exit->directory, sizeof(exit->directory), "%s", job->directory);
 	else if (job->is_packer)
 		workdirs_discard_kept(&s->workdirs, s->attempt);

@@ -27,8 +27,6 @@
 /* Only these name a supervisor. Other private workdirs may be in use by an outdated keeper's jobs. */
 #define OWNED_PATTERN  PRIVATE_PATTERN ".*"
 #define TMPDIR_PATTERN "tmp.[0-9]*"
-/* Without dots, so that it matches no workdir's pattern. */
-#define KEPT_PREFIX UNPACKED_DIRECTORY "_"
 
 static int open_or_create(int parent_fd, const char *name, mode_t mode)
 {
@@ -262,43 +260,61 @@ struct kept_name {
 	char s[80];
 };
 
-static struct kept_name kept_name(struct attempt attempt)
+/* Without dots, so that it matches no workdir's pattern. */
+static struct kept_name kept_name(const char *prefix, struct attempt attempt)
 {
 	struct kept_name name;
 
-	snprintf(name.s, sizeof(name.s), KEPT_PREFIX "%s_%u_%u", id_text(attempt.job).s,
-		 attempt.step, attempt.number);
+	snprintf(name.s, sizeof(name.s), "%s%s_%u_%u", prefix, id_text(attempt.job).s, attempt.step,
+		 attempt.number);
 	return name;
 }
 
-bool workdirs_keep_private(struct workdirs *w, struct attempt attempt, char path[KEEPER_TEXT_MAX])
+bool workdirs_keep_private(struct workdirs *w, struct attempt attempt, bool is_cache,
+			   char path[KEEPER_TEXT_MAX])
 {
-	const struct kept_name name = kept_name(attempt);
+	const struct kept_name unpacked = kept_name(LAUNCHER_UNPACKED_PREFIX, attempt);
+	const struct kept_name name =
+		is_cache ? kept_name(LAUNCHER_CACHED_PREFIX, attempt) : unpacked;
+	const char *current = basename(path);
+	const bool is_private = w->private_name[0] != '\0' && strcmp(current, w->private_name) == 0;
 
-	if (strcmp(basename(path), name.s) == 0)
-		return true;
-	if (w->private_name[0] == '\0' || strcmp(basename(path), w->private_name) != 0 ||
-	    renameat(w->account_fd, w->private_name, w->account_fd, name.s) != 0)
+	if (!is_private && strcmp(current, unpacked.s) != 0)
 		return false;
-	w->private_name[0] = '\0';
+	if (strcmp(current, name.s) == 0)
+		return true;
+	if (renameat(w->account_fd, current, w->account_fd, name.s) != 0)
+		return false;
+	if (is_private)
+		w->private_name[0] = '\0';
 	snprintf(path, KEEPER_TEXT_MAX, "%s/%s", w->account_path, name.s);
 	return true;
 }
 
 void workdirs_discard_kept(const struct workdirs *w, struct attempt attempt)
 {
-	discard(w, w->account_fd, kept_name(attempt).s);
+	discard(w, w->account_fd, kept_name(LAUNCHER_UNPACKED_PREFIX, attempt).s);
 }
 
-static bool is_released(const char *kept, int spool_fd)
+/* `attempt` is JOB_STEP_NUMBER. */
+static bool spool_lacks(int spool_fd, const char *attempt, const char *file)
 {
-	char path[NAME_MAX + sizeof(RESULTS_FILE) + 1];
+	char path[2 * (NAME_MAX + 1)];
 	struct stat st;
 
-	snprintf(path, sizeof(path), "%s/" RESULTS_FILE, kept + strlen(KEPT_PREFIX));
+	snprintf(path, sizeof(path), "%s/%s", attempt, file);
 	for (char *c = path; (c = strchr(c, '_'));)
 		*c = '.';
 	return fstatat(spool_fd, path, &st, AT_SYMLINK_NOFOLLOW) != 0 && errno == ENOENT;
+}
+
+/* The keeper creates the marker only after the job's end, but before the agent writes the status. */
+static bool is_evicted(int spool_fd, const char *attempt)
+{
+	if (spool_lacks(spool_fd, attempt, RESULTS_FILE))
+		return true;
+	return !spool_lacks(spool_fd, attempt, "status") &&
+	       spool_lacks(spool_fd, attempt, UNPACKED_DIRECTORY);
 }
 
 void workdirs_end_job(struct workdirs *w)
@@ -329,8 +345,11 @@ static bool is_unused(const struct workdirs *w, const char *name, int spool_fd)
 {
 	struct stat st;
 
-	if (text_has_prefix(name, KEPT_PREFIX))
-		return spool_fd >= 0 && is_released(name, spool_fd);
+	if (text_has_prefix(name, LAUNCHER_UNPACKED_PREFIX))
+		return spool_fd >= 0 &&
+		       spool_lacks(spool_fd, name + strlen(LAUNCHER_UNPACKED_PREFIX), RESULTS_FILE);
+	if (text_has_prefix(name, LAUNCHER_CACHED_PREFIX))
+		return spool_fd >= 0 && is_evicted(spool_fd, name + strlen(LAUNCHER_CACHED_PREFIX));
 	if (fnmatch(PRIVATE_PATTERN, name, 0) == 0 || fnmatch(TMPDIR_PATTERN, name, 0) == 0)
 		return spool_fd < 0 || has_lost_owner(w, name);
 	return spool_fd >= 0 && fnmatch(WORKDIR_PATTERN, name, 0) == 0 &&

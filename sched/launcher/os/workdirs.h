@@ -4,6 +4,7 @@
  *     LAUNCHER_DIR/work/UID/JOB.RUN                 shared by a job's steps
  *     LAUNCHER_DIR/work/UID/images                  the account's cache of container images
  *     LAUNCHER_DIR/work/UID/unpacked_JOB_STEP_ATTEMPT     a private one whose files are not saved
+ *     LAUNCHER_DIR/work/UID/cached_JOB_STEP_ATTEMPT       a private one that has missed a path
  *     LAUNCHER_DIR/work/tmp.PID/tmp                 the TMPDIR of that supervisor's attempt
  *     LAUNCHER_DIR/trash/                           waiting to be deleted
  *
@@ -52,8 +53,10 @@ bool workdirs_prepare(struct workdirs *w, const struct assignment *assignment,
 bool workdirs_create_tmpdir(struct workdirs *w, const struct job_user *user,
 			    struct os_error *error);
 /* Keep the ended job's private workdir for as long as its attempt has a RESULTS_FILE, and update `path`.
- * Returns false if it has none. May be repeated. */
-bool workdirs_keep_private(struct workdirs *w, struct attempt attempt, char path[KEEPER_TEXT_MAX]);
+ * With `is_cache`, the attempt needs an UNPACKED_DIRECTORY too. Returns false if the job has no such
+ * workdir. It may be repeated, unless it was for cache. */
+bool workdirs_keep_private(struct workdirs *w, struct attempt attempt, bool is_cache,
+			   char path[KEEPER_TEXT_MAX]);
 void workdirs_discard_kept(const struct workdirs *w, struct attempt attempt);
 /* Call when the job has ended. */
 void workdirs_end_job(struct workdirs *w);

@@ -21,6 +21,8 @@
 #define DEFAULT_KILL_AFTER_MS 10000u
 /* From the director: names the skipped steps of the job's inputs. */
 #define SKIPPED_STEPS_VARIABLE "WITAN_INPUTS_SKIPPED"
+/* From the director: if the job misses a required path, its private workdir is to stay as cache. */
+#define KEEP_VARIABLE "WITAN_FILES_KEEP"
 /* From the director, for a packing job: the directory that it packs in place of running a command. That
  * is JOB.RUN if steps have shared it. Otherwise it is JOB.STEP.NUMBER, and SOURCE_OVERLAY_SUFFIX for an
  * overlay. This grants no access. */

@@ -122,11 +122,12 @@ enum unpack_mode {
 #define RESULTS_CHANGED_OFFSET 8u
 /* Has the same format. */
 #define CHECKPOINT_FILE "out.checkpoint"
-/* Beside them: what was the job's private workdir, if its result files could not be packed. The
- * launcher has its own place for that (sched/launcher/os/workdirs.h). */
+/* Beside them: what was the job's private workdir, if its result files could not be packed, or as
+ * cache if it has missed a path. The launcher has its own place for both (sched/launcher/os/workdirs.h). */
 #define UNPACKED_DIRECTORY "unpacked"
-/* The launcher's name for it, followed by JOB_STEP_NUMBER. */
+/* The launcher's names for the two kinds, followed by JOB_STEP_NUMBER. */
 #define LAUNCHER_UNPACKED_PREFIX UNPACKED_DIRECTORY "_"
+#define LAUNCHER_CACHED_PREFIX   "cached_"
 #define UNPACKED_PATH_MAX        512u
 
 /* The size of the archive, given the start of RESULTS_FILE; 0 if it is incomplete. */

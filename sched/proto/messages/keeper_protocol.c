@@ -203,7 +203,8 @@ CODEC_TABLE(exited, keeper_message,
 	    FIELDS_IF_SET(FIELDS_OUTPUT_WRITES(exited.gaps)),
 	    FIELDS_IF_SET(FIELD_U64(exited.stored_bytes)),
 	    FIELDS_IF_SET(FIELD_BIN(exited.lost_out_tail, OUTPUT_TAIL_MAX),
-			  FIELD_BIN(exited.lost_err_tail, OUTPUT_TAIL_MAX)));
+			  FIELD_BIN(exited.lost_err_tail, OUTPUT_TAIL_MAX)),
+	    FIELDS_IF_SET(FIELD_U64(exited.cached_bytes)));
 
 /* Returns NULL for an unknown type. */
 static const struct codec_field *find_table(enum keeper_message_type type)

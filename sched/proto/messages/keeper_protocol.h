@@ -79,6 +79,7 @@ struct keeper_exit {
 	bool setup_failed; /* its directory, devices or the like could not be prepared */
 	struct bytes
 		unpacked_directory; /* borrowed: where result files stay that were not packed */
+	uint64_t cached_bytes;      /* not 0: the size of its workdir, which stays as cache */
 	struct output_gaps gaps;
 	struct job_label label;
 	bool clean; /* no output, and no files left */

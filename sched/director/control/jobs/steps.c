@@ -7,6 +7,7 @@
 #include "sched/director/control/context.h"
 #include "sched/director/control/queue/pinned_jobs.h"
 #include "sched/director/control/queue/shortage_waits.h"
+#include "sched/director/control/results/job_directories.h"
 #include "sched/director/control/results/result_retention.h"
 #include "sched/director/control/role/failover.h"
 #include "sched/director/control/txn.h"
@@ -58,6 +59,7 @@ struct pending_batch *steps_finish_attempt(struct director *d, struct job_entry 
 		job->due_us = d->wall_us + job_start_delay_us(job);
 		shortage_waits_observe(d, entry, job);
 	}
+	job_directories_record_report(d, job, report);
 	struct pending_batch *batch = txn_stage_job(d, entry, job);
 	if (continues)
 		pending_batch_on_commit(batch,
@@ -91,6 +93,8 @@ bool steps_workdir_is_obsolete(const struct director *d, struct attempt run, str
 	*known = !entry || job_entry_is_committed(entry);
 	if (!entry || !*known || txn_read_job(d, entry, &job) != OK)
 		return *known;
+	if (!job_has_shared_workdir(&job))
+		return !job_directories_is_wanted(d, &job, run.number);
 	return !may_run_again(d, entry) || !id_equal(job.workdir_worker, node) ||
 	       job.workdir_attempt != run.number;
 }

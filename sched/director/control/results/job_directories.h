@@ -1,6 +1,7 @@
 /* The directories that ended jobs leave on their workers, for packing jobs (rpc/job_pack.c).
  * One whose files could not be packed is needed (file_need.h). One that steps share stays while
- * the job can be retried (sched/worker/workdir_table.h). */
+ * the job can be retried (sched/worker/workdir_table.h). One whose job has missed a path is cache:
+ * its worker evicts it without telling the director, so the record only says that it may exist. */
 #pragma once
 
 #include "sched/api/files.h"
@@ -11,6 +12,13 @@
 
 struct director;
 
+/* Whether the attempt that is being assigned is to keep its directory if it misses a path. */
+bool job_directories_may_keep(const struct director *d, const struct job *job);
+/* Call once the report has been applied to `job`. */
+void job_directories_record_report(const struct director *d, struct job *job,
+				   const struct attempt_report *report);
+/* For the worker's question about the directory that it has cached for a job with one step. */
+bool job_directories_is_wanted(const struct director *d, const struct job *job, uint32_t attempt);
 /* Sets the attempt and the worker of `out`, unless the job has left no directory. */
 enum job_directory job_directories_find(const struct director *d, const struct job *job,
 					struct result_source *out);

@@ -10,6 +10,7 @@
 #include "sched/api/results_reader.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/results/checkpoints.h"
+#include "sched/director/control/results/job_directories.h"
 #include "sched/director/control/results/keep_requests.h"
 #include "sched/director/control/results/result_copies.h"
 #include "sched/director/control/results/result_quota.h"
@@ -680,7 +681,20 @@ static const char *describe_term(const struct director *d, const struct job_entr
 							   : "; expired, and may be gone";
 }
 
-static const char *describe_unpacked(const struct job *job, char out[RESULTS_TEXT_MAX])
+/* Of several directories, a fetch reaches only one. */
+static const char *describe_fetch(const struct director *d, const struct job *job)
+{
+	const enum job_directory directory =
+		job_directories_find(d, job, &(struct result_source){0});
+
+	if (directory == DIRECTORY_NONE || unpacked_files_count(&job->results.unpacked) > 1)
+		return "";
+	return directory == DIRECTORY_UNPACKED ? "their owner can use job fetch ID, or "
+					       : "their owner can use job fetch ID PATH, or ";
+}
+
+static const char *describe_unpacked(const struct director *d, const struct job *job,
+				     char out[RESULTS_TEXT_MAX])
 {
 	const struct unpacked_files *files = &job->results.unpacked;
 	const bool has_path = files->directory.len > 0;
@@ -688,13 +702,13 @@ static const char *describe_unpacked(const struct job *job, char out[RESULTS_TEX
 	/* Once the job has ended, the deletion takes the archives of its other steps too. */
 	const bool has_archives = job_state_is_ended(job->state) && job->results.bytes > 0;
 
-	snprintf(
-		out, RESULTS_TEXT_MAX,
-		"could not be packed; use job fetch, or copy them from %.*s%s%s%s, then: witan job "
-		"delete-results %.8s",
-		BYTES_ARG(files->directory), has_path && lacks_paths ? " and " : "",
-		lacks_paths ? "the paths in the workers' logs" : "",
-		has_archives ? ", fetch the others" : "", id_text(job->id).s);
+	snprintf(out, RESULTS_TEXT_MAX,
+		 "could not be packed; %scopy them from %.*s%s%s%s, then: witan job "
+		 "delete-results %.8s",
+		 describe_fetch(d, job), BYTES_ARG(files->directory),
+		 has_path && lacks_paths ? " and " : "",
+		 lacks_paths ? "the paths in the workers' logs" : "",
+		 has_archives ? ", fetch the others" : "", id_text(job->id).s);
 	text_sanitize(out, false);
 	return out;
 }
@@ -706,7 +720,7 @@ const char *result_retention_describe(const struct director *d, const struct job
 	char name[NAME_MAX_LEN + 1] = "";
 
 	if (file_is_needed(d, entry, FILE_UNPACKED))
-		return describe_unpacked(job, out);
+		return describe_unpacked(d, job, out);
 	if (unpacked_files_were_evicted(&job->results.unpacked) && fate != RESULTS_DELETED)
 		return job->results.bytes > 0 ? "some " EVICTED_TEXT : EVICTED_TEXT;
 	if (fate == RESULTS_ABSENT || fate == RESULTS_DELETED)

@@ -12,6 +12,7 @@
 #include "sched/director/control/jobs/job_attempts.h"
 #include "sched/director/control/jobs/job_numbers.h"
 #include "sched/director/control/queue/given_back.h"
+#include "sched/director/control/results/job_directories.h"
 #include "sched/director/control/role/schema_upgrade.h"
 #include "sched/director/control/txn.h"
 #include "sched/director/control/workers/announce.h"
@@ -23,6 +24,7 @@
 #include "sched/job/launch.h"
 #include "sched/job/records/job_number.h"
 #include "sched/proto/end_reason.h"
+#include "sched/proto/exec/reserved_variables.h"
 #include "sched/proto/exec/slurm_job.h"
 
 /* Without a digest, the attempt only resolves the tag (control/jobs/image_pin.h). */
@@ -84,6 +86,8 @@ static void build_assignment(struct director *d, const struct worker_entry *work
 	    slurm_invocation_parse(step.command).role != SLURM_ROLE_NONE)
 		launch_add(&variables, SLURM_TIMEOUT_VARIABLE "=%" PRIu64,
 			   job->spec.timeout_ms / 1000);
+	if (job_directories_may_keep(d, job))
+		launch_add(&variables, KEEP_VARIABLE "=1");
 	task_environment_add(nodes, job, task_port_seed(d, job, job->attempt), &variables);
 	*assignment = (struct assignment){
 		.fence = d->fence,
