@@ -269,6 +269,19 @@ bool client_reconnect(struct client *c, int timeout_ms)
 	return true;
 }
 
+struct client client_unconnected_twin(const struct client *c)
+{
+	struct client twin = {.fd = -1,
+			      .next_request_id = 1,
+			      .remote = c->remote,
+			      .was_connected = true,
+			      .wait = c->wait,
+			      .interrupted = c->interrupted};
+
+	memcpy(twin.path, c->path, sizeof(twin.path));
+	return twin;
+}
+
 void client_close(struct client *c)
 {
 	fd_close(c->fd);

@@ -96,6 +96,8 @@ MUST_USE int client_connect(struct client *c, const struct config *config);
  * exit code, with `error` set on failure: EXIT_CONFIG if the server cannot be verified. */
 MUST_USE int client_start_https(struct client *c, const struct remote_config *config,
 				char result[REMOTE_TOKEN_SIZE]);
+/* A further client of the same node or cluster. client_reconnect() connects it. */
+struct client client_unconnected_twin(const struct client *c);
 void client_close(struct client *c);
 /* Reconnect to the same socket or to any remote address, retrying for up to timeout_ms. Outstanding requests are dropped. */
 bool client_reconnect(struct client *c, int timeout_ms);

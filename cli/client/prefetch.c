@@ -32,6 +32,11 @@ struct prefetch *prefetch_open(struct client *c)
 	return prefetch;
 }
 
+struct client *prefetch_client(const struct prefetch *prefetch)
+{
+	return prefetch->c;
+}
+
 void prefetch_add(struct prefetch *prefetch, struct prefetch_request request)
 {
 	struct queued_request queued = {.request = request, .arguments = BUFFER_INIT(FRAME_MAX)};

@@ -31,3 +31,5 @@ void prefetch_add(struct prefetch *prefetch, struct prefetch_request request);
 void prefetch_run(struct prefetch *prefetch);
 /* Forgets the responses that the command has not asked for, before they are out of date. */
 void prefetch_close(struct prefetch *prefetch);
+
+struct client *prefetch_client(const struct prefetch *prefetch);

@@ -2,7 +2,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "cli/base/deferred_exit.h"
 #include "cli/client/arguments.h"
 #include "cli/cmd/commands.h"
 #include "cli/cmd/common.h"
@@ -169,18 +168,6 @@ static int print_array(struct command_context *ctx, const struct follow_options 
 	return print_elements(ctx->client, follow, indexes ? &selected : NULL, false);
 }
 
-/* A job can wait for its follower, so a signal first ends the follower's hold. */
-static int print_job(struct client *c, struct follow_options *follow, struct follow_result *result)
-{
-	if (!follow->until_end)
-		return follow_job(c, follow, result);
-	c->interrupted = follow->interrupted = deferred_exit_begin();
-	const int code = follow_job(c, follow, result);
-
-	deferred_exit_end();
-	return code;
-}
-
 static int run_logs(struct command_context *ctx)
 {
 	struct follow_options follow = {0};
@@ -202,7 +189,7 @@ static int run_logs(struct command_context *ctx)
 			    "leave it out");
 	if (option_is_set(ctx->line, "--indexes"))
 		return fail(EXIT_USAGE, "--indexes requires an array");
-	code = print_job(ctx->client, &follow, &result);
+	code = follow_job(ctx->client, &follow, &result);
 	if (client_is_retryable(code) || code == EXIT_ERROR || code == EXIT_DENIED)
 		return fail(code, "%s", ctx->client->error);
 	return code == EXIT_OK && follow_has_gap(&result) ? EXIT_ERROR : code;

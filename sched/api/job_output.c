@@ -426,6 +426,9 @@ bool job_output_release(const struct job_output *r, struct job_output_request *r
 		.node = r->worker,
 		.read = {.attempt = r->merge.attempt, .hold = current_hold(r)}};
 	request->read.hold.duration_s = 0;
+	/* A reader that does not follow holds no live attempt, but an earlier one's hold reaches it. */
+	if (r->has_held_more)
+		request->read.hold.reader = r->attempts.selection->reader;
 	return request->read.hold.reader != 0;
 }
 

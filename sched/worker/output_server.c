@@ -339,12 +339,14 @@ static bool is_at_eof(const struct output_reader *reader, uint32_t stream, uint6
 }
 
 /* The client's earlier requests must not renew a hold that has been shortened. */
-static void drop_other_holds(struct output_server *server, const struct output_reader *reader)
+static void drop_longer_holds(struct output_server *server, const struct output_reader *reader,
+			      uint32_t duration_s)
 {
 	for (struct output_reader *other =
 		     request_table_find(&server->readers, reader->request.attempt.job);
 	     other != NULL; other = request_table_next(&server->readers, other->slot))
 		if (other != reader && other->request.hold.reader == reader->request.hold.reader &&
+		    other->request.hold.duration_s > duration_s &&
 		    attempt_equal(other->request.attempt, reader->request.attempt))
 			other->request.hold.reader = 0;
 }
@@ -358,8 +360,10 @@ static void renew_hold(struct output_server *server, struct output_reader *reade
 
 	if (hold.reader == 0)
 		return;
-	if (hold.duration_s == 0 || hold.duration_s < reader->request.hold.duration_s)
-		drop_other_holds(server, reader);
+	/* A client shortens its hold with a request for no data. */
+	if (reader->request.len[STREAM_OUT] + reader->request.len[STREAM_ERR] == 0 ||
+	    hold.duration_s < reader->request.hold.duration_s)
+		drop_longer_holds(server, reader, hold.duration_s);
 	if (!server->keeper_takes_holds || (reader->has_told_keeper && !reader->ended))
 		return;
 	reader_holds_tell_keeper(server->spool, reader->request.attempt, &hold, outbox);
@@ -514,6 +518,8 @@ static void serve_reader(struct output_server *server, struct output_reader *rea
 			 uint64_t now_us, struct spool *spool, struct outbox *outbox)
 {
 	if (!find_output(spool, reader) && !find_failed_resolver(spool, reader)) {
+		if (reader->request.hold.duration_s == 0) /* it can date from an earlier attempt */
+			renew_hold(server, reader, NULL, now_us, outbox);
 		fail_reader(
 			server, reader,
 			reader->request.results

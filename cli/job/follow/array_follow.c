@@ -178,7 +178,7 @@ static int finish_round(struct array_follower *f)
 	if (code == EXIT_OK && f->output.ordered)
 		code = array_output_check_retries(&f->output);
 	if (code == EXIT_OK && f->output.ordered)
-		early_output_run(&f->early_output, f->output.followed_position);
+		early_output_run(&f->early_output);
 	if (code == EXIT_OK && !has_output_left_behind(f))
 		element_rounds_mark_output_taken(&f->rounds);
 	if (code == EXIT_OK && f->download && !f->output.is_closed) {
@@ -397,26 +397,13 @@ static int follow_to_end(struct array_follower *f, struct follow_result *out)
 	return code;
 }
 
-static struct client unconnected_twin(const struct client *c)
-{
-	struct client twin = {.fd = -1,
-			      .next_request_id = 1,
-			      .remote = c->remote,
-			      .was_connected = true,
-			      .wait = c->wait,
-			      .interrupted = c->interrupted};
-
-	memcpy(twin.path, c->path, sizeof(twin.path));
-	return twin;
-}
-
 int follow_array(struct client *c, const struct follow_options *options, bool stages_files,
 		 struct follow_result *out)
 {
 	const struct id_text id = id_text(options->job);
 	const char *const jobs[] = {id.s};
 	struct follow_options array = *options;
-	struct array_follower f = {.head_client = unconnected_twin(c),
+	struct array_follower f = {.head_client = client_unconnected_twin(c),
 				   .unavailable_head = NO_POSITION};
 	struct early_download download;
 	struct live_progress *progress = options->report_progress && !status_line_is_stdout_piped()
@@ -426,7 +413,7 @@ int follow_array(struct client *c, const struct follow_options *options, bool st
 	if (progress)
 		array.report_progress = array.report_waiting = false;
 	element_rounds_init(&f.rounds, c, options->job);
-	early_output_init(&f.early_output, &f.rounds);
+	early_output_init(&f.early_output, &f.rounds, &f.output.followed_position);
 	array.early_output = &f.early_output;
 	ordered_output_init(&f.ordered, options->interrupted);
 	f.output = array_output_of(&f.rounds, &array, &f.ordered);

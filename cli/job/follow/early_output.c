@@ -8,15 +8,17 @@
 #include "cli/base/clock.h"
 #include "cli/base/fail.h"
 #include "cli/client/arguments.h"
+#include "cli/job/follow/open_holds.h"
 #include "core/base/grow.h"
 #include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "sched/api/job_steps.h"
 
-/* An attempt is held from its second visit on, which has to precede OUTPUT_FIRST_READER_US. */
+/* An attempt is held from its first visit on, which has to precede OUTPUT_FIRST_READER_US. */
 #define VISIT_PAUSE_MIN_MS 4000
 #define VISIT_PAUSE_MAX_MS 10000
 #define VISIT_SPACING      10 /* times the duration of the last visit */
+#define VISIT_OVERDUE_MS   4000
 #define ATTEMPTS_MAX       8192u
 #define COPIES_MAX         256u
 /* A job waits only when it is further ahead of its reader: see OUTPUT_WINDOW_MIN. */
@@ -45,9 +47,36 @@ struct held_attempt_output {
 	bool is_dropped;    /* it is removed once it is released */
 };
 
-void early_output_init(struct early_output *e, struct element_rounds *rounds)
+static int tick(void *context)
 {
-	*e = (struct early_output){.rounds = rounds};
+	struct early_output *e = context;
+
+	early_output_visit_if_overdue(e);
+	if (e->next_poller == NULL)
+		return VISIT_OVERDUE_MS;
+	const int next_ms = e->next_poller->tick(e->next_poller->context);
+
+	return next_ms < VISIT_OVERDUE_MS ? next_ms : VISIT_OVERDUE_MS;
+}
+
+static bool take_response(void *context, uint64_t request_id, const struct rpc_response *response)
+{
+	const struct early_output *e = context;
+
+	return e->next_poller != NULL &&
+	       e->next_poller->take(e->next_poller->context, request_id, response);
+}
+
+void early_output_init(struct early_output *e, struct element_rounds *rounds,
+		       const uint32_t *followed_position)
+{
+	*e = (struct early_output){.rounds = rounds,
+				   .followed_position = followed_position,
+				   .next_visit_ms = monotonic_ms() + VISIT_PAUSE_MIN_MS,
+				   .poller = {e, tick, take_response},
+				   .next_poller = rounds->c->poller,
+				   .spare_client = client_unconnected_twin(rounds->c)};
+	rounds->c->poller = &e->poller;
 }
 
 /* --- The table --- */
@@ -121,6 +150,7 @@ static struct output_request hold_request(const struct held_attempt_output *a)
 static void add_request(struct prefetch *prefetch, struct held_attempt_output *a,
 			const struct output_request *request, prefetch_handler *handle)
 {
+	open_holds_note_request(prefetch_client(prefetch), a->worker, request);
 	prefetch_add(prefetch, (struct prefetch_request){
 				       .method = RPC_OUTPUT,
 				       .node = a->worker,
@@ -187,6 +217,8 @@ void early_output_fini(struct early_output *e)
 	volatile sig_atomic_t *const interrupted = c->interrupted;
 	char error[sizeof(c->error)];
 
+	c->poller = e->next_poller;
+	client_close(&e->spare_client);
 	for (uint32_t i = 0; i < e->count; i++)
 		drop(e->attempts[i]);
 	memcpy(error, c->error, sizeof(error));
@@ -219,16 +251,21 @@ static void handle_status(struct prefetch *prefetch, void *context,
 	}
 }
 
-static void find_running(struct early_output *e, uint32_t followed_position)
+static bool is_followed(const struct early_output *e, uint32_t position)
+{
+	return e->followed_position != NULL && *e->followed_position == position;
+}
+
+static void find_running(struct early_output *e, struct client *c, uint32_t started_count)
 {
 	const struct element_rounds *rounds = e->rounds;
-	struct prefetch *prefetch = prefetch_open(rounds->c);
+	struct prefetch *prefetch = prefetch_open(c);
 	struct job_wait_request request = {.cursor = JOB_CURSOR_NOW};
 	uint32_t count = 0, index;
 
 	for (uint32_t position = rounds->first_open;
-	     position < e->earlier_started && count < ATTEMPTS_MAX; position++) {
-		if (position == followed_position || element_rounds_has_ended(rounds, position) ||
+	     position < started_count && count < ATTEMPTS_MAX; position++) {
+		if (is_followed(e, position) || element_rounds_has_ended(rounds, position) ||
 		    !job_array_at(&rounds->job.range, position, &index))
 			continue;
 		id_format(job_array_element_id(rounds->job.job, index), request.prefix);
@@ -242,7 +279,6 @@ static void find_running(struct early_output *e, uint32_t followed_position)
 	}
 	prefetch_run(prefetch);
 	prefetch_close(prefetch);
-	e->earlier_started = rounds->counts.started;
 }
 
 static void handle_probe(struct prefetch *prefetch, void *context,
@@ -259,9 +295,9 @@ static void handle_probe(struct prefetch *prefetch, void *context,
 }
 
 /* A request for both streams could end the hold, as the last one of a reader does. */
-static void probe_all(struct early_output *e)
+static void probe_all(struct early_output *e, struct client *c)
 {
-	struct prefetch *prefetch = prefetch_open(e->rounds->c);
+	struct prefetch *prefetch = prefetch_open(c);
 
 	for (uint32_t i = 0; i < e->count; i++) {
 		struct held_attempt_output *a = e->attempts[i];
@@ -281,16 +317,42 @@ static void probe_all(struct early_output *e)
 	prefetch_close(prefetch);
 }
 
-static void visit(struct early_output *e, uint32_t followed_position)
+static void visit(struct early_output *e, struct client *c, uint32_t started_count)
 {
 	const int64_t started_ms = monotonic_ms();
 
-	find_running(e, followed_position);
-	probe_all(e);
+	find_running(e, c, started_count);
+	probe_all(e, c);
 	const uint64_t spacing_ms = VISIT_SPACING * (uint64_t)(monotonic_ms() - started_ms);
 
 	e->next_visit_ms = started_ms + (int64_t)max_u64(VISIT_PAUSE_MIN_MS,
 							 min_u64(spacing_ms, VISIT_PAUSE_MAX_MS));
+}
+
+static void visit_with_spare_client(struct early_output *e)
+{
+	struct client *c = &e->spare_client;
+	struct element_rounds now;
+
+	if (c->fd < 0 && !client_reconnect(c, 0))
+		return;
+	element_rounds_init(&now, c, e->rounds->job.job);
+	now.outage_ms = READ_WAIT_MS;
+	if (element_rounds_begin(&now) == EXIT_OK && !now.counts.has_ended)
+		visit(e, c, now.counts.started);
+	element_rounds_fini(&now);
+}
+
+void early_output_visit_if_overdue(struct early_output *e)
+{
+	if (e == NULL || e->is_visiting || !e->rounds->takes_output ||
+	    e->rounds->counts.has_ended || monotonic_ms() < e->next_visit_ms + VISIT_OVERDUE_MS)
+		return;
+	const struct buffer callers_arguments = arguments_set_aside();
+
+	visit_with_spare_client(e);
+	arguments_put_back(callers_arguments);
+	e->next_visit_ms = (int64_t)max_u64((uint64_t)e->next_visit_ms, (uint64_t)monotonic_ms());
 }
 
 /* --- Copying --- */
@@ -329,8 +391,9 @@ static bool read_window(struct client *c, struct held_attempt_output *a)
 	return true;
 }
 
-/* The copies together take at most half of the room that there would be without them. */
-static bool has_room(const struct early_output *e, struct held_attempt_output *a)
+/* Why the attempt's copy cannot grow, or NULL. The copies together take at most half of the room that there
+ * would be without them. */
+static const char *find_obstacle(const struct early_output *e, struct held_attempt_output *a)
 {
 	uint64_t total = 0;
 	uint32_t others = 0;
@@ -339,19 +402,21 @@ static bool has_room(const struct early_output *e, struct held_attempt_output *a
 		total += e->attempts[i]->copy.file_size;
 		others += e->attempts[i] != a && e->attempts[i]->copy.fd >= 0;
 	}
-	return others < COPIES_MAX &&
-	       output_copy_has_room(&a->copy, 2 * READS_MAX * OUTPUT_CHUNK_MAX, total);
+	if (others >= COPIES_MAX)
+		return "too many other elements with large output are being copied";
+	if (!output_copy_has_room(&a->copy, 2 * READS_MAX * OUTPUT_CHUNK_MAX, total))
+		return "there is no room in $TMPDIR or /var/tmp";
+	return NULL;
 }
 
-static void stop_for_room(struct early_output *e, struct held_attempt_output *a)
+static void stop_copying(struct early_output *e, struct held_attempt_output *a, const char *reason)
 {
 	a->phase = PHASE_NO_ROOM;
 	if (!e->has_warned)
 		fail(EXIT_OK,
-		     "warning: the output of running job %.8s has no room in $TMPDIR or /var/tmp, "
-		     "so "
-		     "that job may wait for up to an hour",
-		     id_text(a->merge.attempt.job).s);
+		     "warning: cannot copy the output of running job %.8s: %s; that job may wait "
+		     "for up to an hour",
+		     id_text(a->merge.attempt.job).s, reason);
 	e->has_warned = true;
 }
 
@@ -363,9 +428,10 @@ static void copy_some(struct early_output *e, struct held_attempt_output *a)
 
 	while (monotonic_ms() < deadline_ms && !client_is_interrupted(c)) {
 		const uint64_t size = a->copy.file_size;
+		const char *obstacle = find_obstacle(e, a);
 
-		if (!has_room(e, a)) {
-			stop_for_room(e, a);
+		if (obstacle != NULL) {
+			stop_copying(e, a, obstacle);
 			return;
 		}
 		if (!read_window(c, a)) {
@@ -380,12 +446,15 @@ static void copy_some(struct early_output *e, struct held_attempt_output *a)
 		a->phase = PHASE_HELD;
 }
 
-void early_output_run(struct early_output *e, uint32_t followed_position)
+void early_output_run(struct early_output *e)
 {
+	e->is_visiting = true;
 	if (e->count > 0)
 		release_due(e);
 	if (monotonic_ms() >= e->next_visit_ms)
-		visit(e, followed_position);
+		visit(e, e->rounds->c, e->rounds->counts.started);
+	e->is_visiting = false;
+	/* A visit during these copies can add attempts, so that some get a second turn. */
 	for (uint32_t i = 0; i < e->count; i++)
 		if (e->attempts[i]->phase == PHASE_COPYING)
 			copy_some(e, e->attempts[i]);

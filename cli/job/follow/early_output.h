@@ -16,18 +16,26 @@ struct early_output {
 	struct element_rounds *rounds;
 	struct held_attempt_output **attempts; /* sorted by job */
 	uint32_t count, capacity;
-	uint32_t earlier_started; /* the rounds' count at the last visit */
+	const uint32_t *followed_position;
 	int64_t next_visit_ms;
+	bool is_visiting; /* over the rounds' client */
+	struct client_poller poller;
+	const struct client_poller *next_poller; /* the one that the rounds' client had before */
+	struct client spare_client;              /* for overdue visits */
 	bool has_warned;
 };
 
-void early_output_init(struct early_output *e, struct element_rounds *rounds);
+/* The caller itself follows the element at `*followed_position`, which may be NULL. */
+void early_output_init(struct early_output *e, struct element_rounds *rounds,
+		       const uint32_t *followed_position);
 /* Ends all holds. */
 void early_output_fini(struct early_output *e);
 
-/* Call after each round, while no prefetch is open. The caller follows the element at `followed_position`
- * itself, if there is one. */
-void early_output_run(struct early_output *e, uint32_t followed_position);
+/* Call after each round, while no prefetch is open. */
+void early_output_run(struct early_output *e);
+/* A round can take long. This holds the elements that start meanwhile, over a connection of its own. It runs
+ * whenever the rounds' client waits; call it in any other long loop. `e` may be NULL. */
+void early_output_visit_if_overdue(struct early_output *e);
 /* For a reader that begins the attempt, and holds it from now on. NULL if nothing has been copied. */
 const struct output_copy *early_output_hand_over(struct early_output *e, struct attempt attempt);
 /* The element's output has been read to its end. */

@@ -9,6 +9,7 @@
 #include "cli/base/clock.h"
 #include "cli/base/fail.h"
 #include "cli/client/arguments.h"
+#include "cli/job/follow/open_holds.h"
 #include "cli/job/submit/idempotency_key.h"
 #include "core/base/bytes_ops.h"
 #include "core/base/must.h"
@@ -91,6 +92,7 @@ static void request_output(struct exec_task *task, struct client *c)
 	}
 	const struct bytes arguments = ARGUMENTS(output_request_encode, request);
 	task->output_request_id = client_send(c, RPC_OUTPUT, task->worker, arguments);
+	open_holds_note_request(c, task->worker, request);
 }
 
 static void send_cancel(struct exec_task *task, struct client *c)
@@ -279,6 +281,8 @@ static void handle_output(struct exec_task *task, const struct rpc_response *res
 				    bytes_of(chunk.body[stream].data + already_printed,
 					     chunk.body[stream].len - (size_t)already_printed));
 	}
+	if (chunk.eof)
+		open_holds_forget(task->job, task->reader);
 	if (task->job_ended && (chunk.eof || is_stdout_closed(task)))
 		finish(task);
 	else if (chunk.eof)

@@ -13,6 +13,7 @@
 #include "cli/client/arguments.h"
 #include "cli/client/failover.h"
 #include "cli/job/follow/early_output.h"
+#include "cli/job/follow/open_holds.h"
 #include "cli/job/follow/printer.h"
 #include "cli/job/follow/progress.h"
 #include "core/base/bytes_ops.h"
@@ -122,6 +123,7 @@ static void on_data(void *context, uint32_t stream, uint64_t wall_us, struct byt
 	struct follower *f = context;
 
 	printer_write(&f->printer, stream, wall_us, data);
+	early_output_visit_if_overdue(f->options->early_output);
 }
 
 static const char *stream_name(uint32_t stream)
@@ -221,12 +223,21 @@ static uint32_t poll_ms(const struct follower *f)
 									  : FOLLOW_POLL_MS;
 }
 
+static uint64_t send_request(struct follower *f, const struct job_output_request *request)
+{
+	const uint64_t id = client_send(f->client, request->method, request->node,
+					ARGUMENTS(job_output_encode, &f->reader, request));
+
+	if (id != 0)
+		open_holds_note_request(f->client, request->node, &request->read);
+	return id;
+}
+
 /* A hold on the same worker moves on with the next request. */
 static void release_earlier_worker(struct follower *f)
 {
 	if (f->has_release && !id_equal(f->release.node, f->reader.worker))
-		(void)client_send(f->client, f->release.method, f->release.node,
-				  ARGUMENTS(job_output_encode, &f->reader, &f->release));
+		(void)send_request(f, &f->release);
 	f->has_release = false;
 }
 
@@ -246,9 +257,7 @@ static void drive_reader(struct follower *f)
 		case OUTPUT_SEND:
 			must(slot != NULL);
 			slot->request = request;
-			slot->request_id =
-				client_send(f->client, request.method, request.node,
-					    ARGUMENTS(job_output_encode, &f->reader, &request));
+			slot->request_id = send_request(f, &request);
 			if (slot->request_id == 0)
 				return; /* connection lost */
 			break;
@@ -618,8 +627,7 @@ static void release_output(struct follower *all, uint32_t count)
 
 	for (struct follower *f = all; f < all + count && f->client->fd >= 0; f++)
 		if (job_output_release(&f->reader, &request))
-			awaited = client_send(f->client, request.method, request.node,
-					      ARGUMENTS(job_output_encode, &f->reader, &request));
+			awaited = send_request(f, &request);
 	if (awaited == 0 || !client_flush(all->client) || all->job_ended)
 		return;
 	while (received != awaited && monotonic_ms() < deadline_ms)
@@ -654,6 +662,8 @@ static int run_followers(struct follower *all, uint32_t count, struct follow_res
 		out->output_lost |= f->output_lost;
 		out->output_cut |= f->output_cut;
 		out->worker_is_silent |= f->worker_is_silent;
+		if (f->reader_ended && code == EXIT_OK && f->client->fd >= 0)
+			open_holds_forget(f->options->job, f->selection.reader);
 		follower_fini(f);
 	}
 	return code;

@@ -38,7 +38,7 @@ static int fd_of(uint32_t stream)
 	return stream == STREAM_OUT ? STDOUT_FILENO : STDERR_FILENO;
 }
 
-static bool may_block(int fd)
+bool ordered_output_may_block(int fd)
 {
 	struct stat st;
 
@@ -50,7 +50,7 @@ void ordered_output_init(struct ordered_output *o, const volatile sig_atomic_t *
 	*o = (struct ordered_output){.interrupted = interrupted, .fd = -1};
 	printer_init(&o->printer, false, false);
 	for (uint32_t i = 0; i < STREAM_COUNT; i++)
-		o->may_block[i] = may_block(fd_of(i));
+		o->may_block[i] = ordered_output_may_block(fd_of(i));
 }
 
 void ordered_output_fini(struct ordered_output *o)

@@ -41,6 +41,9 @@ struct element_writer {
 	struct element_stream streams[STREAM_COUNT];
 };
 
+/* Whether a write can wait for a reader. After poll(), one of PIPE_BUF bytes does not. */
+bool ordered_output_may_block(int fd);
+
 void ordered_output_init(struct ordered_output *o, const volatile sig_atomic_t *interrupted);
 void ordered_output_fini(struct ordered_output *o);
 

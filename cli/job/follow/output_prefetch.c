@@ -2,6 +2,7 @@
 #include "cli/job/follow/output_prefetch.h"
 
 #include "cli/client/arguments.h"
+#include "cli/job/follow/open_holds.h"
 
 /* For each job. follow_job() has its own window for the rest of a long output. */
 #define REQUESTS_MAX      8u
@@ -44,6 +45,7 @@ static void add_next_request(struct output_prefetch *p, struct prefetch *prefetc
 	while (action == OUTPUT_ATTEMPT_BEGAN || action == OUTPUT_ATTEMPT_ENDED);
 	if (action != OUTPUT_SEND)
 		return;
+	open_holds_note_request(prefetch_client(prefetch), p->request.node, &p->request.read);
 	prefetch_add(prefetch,
 		     (struct prefetch_request){
 			     .method = p->request.method,

@@ -3,18 +3,24 @@
 #include "cli/job/sweep/element_store.h"
 
 #include <errno.h>
+#include <limits.h>
+#include <poll.h>
 #include <stdlib.h>
 #include <unistd.h>
 
 #include "cli/base/fail.h"
+#include "cli/job/follow/early_output.h"
+#include "cli/job/follow/ordered_output.h"
 #include "cli/job/follow/output_prefetch.h"
 #include "cli/job/follow/printer.h"
 #include "cli/job/sweep/row_contents.h"
 #include "core/base/bytes_ops.h"
+#include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "core/os/fd.h"
 
 #define PRINT_CHUNK_SIZE 65536u
+#define PRINT_WAIT_MS    1000
 
 static const char *const stream_names[STREAM_COUNT] = {"stdout", "stderr"};
 
@@ -146,6 +152,25 @@ static int store_output(struct element_store *store, const struct element_copy *
 	return code;
 }
 
+/* Elements that start meanwhile need visits, so this does not block in a write. */
+static void print_chunk(const struct element_store *store, struct printer *printer, uint32_t stream,
+			struct bytes data)
+{
+	struct pollfd out = {.fd = stream == STREAM_OUT ? STDOUT_FILENO : STDERR_FILENO,
+			     .events = POLLOUT};
+	const size_t piece_max = ordered_output_may_block(out.fd) ? PIPE_BUF : data.len;
+
+	while (data.len > 0 && !printer->closed && !client_is_interrupted(store->downloads.c)) {
+		const size_t len = (size_t)min_u64(data.len, piece_max);
+
+		early_output_visit_if_overdue(store->early_output);
+		if (poll(&out, 1, PRINT_WAIT_MS) <= 0)
+			continue;
+		printer_write(printer, stream, 0, bytes_of(data.data, len));
+		data = bytes_of(data.data + len, data.len - len);
+	}
+}
+
 bool element_store_print(const struct element_store *store, const struct results_entry *entry,
 			 bool *is_incomplete)
 {
@@ -165,7 +190,7 @@ bool element_store_print(const struct element_store *store, const struct results
 			     entry->name, stream_names[i], strerror(errno));
 		while (fd >= 0 && !printer.closed && !client_is_interrupted(store->downloads.c) &&
 		       (len = read(fd, chunk, sizeof(chunk))) > 0)
-			printer_write(&printer, i, 0, bytes_of(chunk, (size_t)len));
+			print_chunk(store, &printer, i, bytes_of(chunk, (size_t)len));
 	}
 	printer_fini(&printer);
 	return !printer.closed;

@@ -572,7 +572,7 @@ static int follow_to_end(struct gatherer *g)
 			code = run_round(g);
 		if (code != EXIT_OK)
 			break;
-		early_output_run(&g->early_output, UINT32_MAX);
+		early_output_run(&g->early_output);
 		element_rounds_mark_output_taken(rounds);
 		if (!g->needs_save && !g->has_saved_unconfirmed)
 			element_rounds_mark_handled(rounds);
@@ -610,7 +610,7 @@ static int gather_elements(struct gatherer *g, struct results_release_request *c
 	const bool shows_progress = g->output ? g->output->shows_progress : !g->is_catching_up;
 	struct live_progress *progress = shows_progress ? live_progress_open(g->c, jobs, 1) : NULL;
 
-	early_output_init(&g->early_output, &g->rounds);
+	early_output_init(&g->early_output, &g->rounds, NULL);
 	int code = follow_to_end(g);
 
 	if (code == EXIT_OK) {

@@ -1,0 +1,15 @@
+/* Ends a command's holds on output (sched/proto/exec/output_hold.h) when its process ends, for any reason.
+ *
+ * A worker cannot tell a reader that has gone from one that is slow, stopped or cut off. So the first
+ * request with a hold starts a child process, which sleeps until the command has ended, and then ends the
+ * holds that are still open. They only lapse if the child is killed too, or cannot reach their worker. */
+#pragma once
+
+#include "cli/client/local.h"
+#include "sched/proto/messages/output_protocol.h"
+
+/* Call for each request for output. All of a process's clients must lead to the same cluster. */
+void open_holds_note_request(const struct client *c, struct id node,
+			     const struct output_request *request);
+/* The reader has read to the end, with which the worker has ended its hold. */
+void open_holds_forget(struct id job, uint64_t reader);
