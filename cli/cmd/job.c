@@ -468,7 +468,8 @@ static const struct command subcommands[] = {
 		.description =
 			"Frees their part of the owner's quota, and gives up any copies. The "
 			"jobs and their output stay. The input of a job that may still run "
-			"cannot be deleted.",
+			"cannot be deleted. For an array, it also lets the workers evict its "
+			"unread output.",
 		.arguments = {{.name = "ID",
 			       .help = JOB_ID_HELP,
 			       .kind = VALUE_JOB,

@@ -223,14 +223,14 @@ void node_results_warn_of_output(struct client *c)
 	struct id job;
 
 	if (id_is_none(node) || call_director(c, id_text(node).s, &results) != EXIT_OK ||
-	    results.ungathered.len == 0)
+	    results.unread_arrays.len == 0)
 		return;
 	fail(EXIT_OK,
-	     "warning: %s has output of sweeps that nobody has gathered, and a leave keeps only "
+	     "warning: %s has output of arrays that nobody has gathered, and a leave keeps only "
 	     "its end. Their owners can first run:",
 	     results.name);
-	for (size_t i = 0; i < results.ungathered.len / sizeof(job); i++) {
-		memcpy(&job, results.ungathered.data + i * sizeof(job), sizeof(job));
+	for (size_t i = 0; i < results.unread_arrays.len / sizeof(job); i++) {
+		memcpy(&job, results.unread_arrays.data + i * sizeof(job), sizeof(job));
 		fprintf(stderr, "  witan job fetch %.8s --results DIRECTORY\n", id_text(job).s);
 	}
 }

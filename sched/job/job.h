@@ -58,6 +58,11 @@ struct job_results {
 	 * job has not ended or ended below SCHEMA_TERMS, and for an element that was not read. */
 	uint64_t until_us;
 	bool was_read; /* the term is that of a read */
+	/* See sched/director/control/results/unread_output.h. All but the first are an array's. */
+	uint64_t output_bytes;       /* of an element's output that its worker was told to keep */
+	uint64_t output_released_us; /* that of elements which had ended by then is cache */
+	uint64_t output_until_us;    /* the end of its term in running time; 0 before it begins */
+	bool is_output_unwanted;     /* that of further elements is cache too, until a retry */
 	uint32_t
 		directory_attempt; /* the last attempt whose worker has cached its directory, or 0 */
 };

@@ -8,6 +8,7 @@
 #include "core/proto/rpc.h"
 #include "sched/proto/results/gaps_note.h"
 #include "sched/worker/internal.h"
+#include "sched/worker/needed_output.h"
 #include "sched/worker/reader_holds.h"
 #include "sched/worker/unfetched.h"
 
@@ -78,7 +79,8 @@ void attempt_send_report(struct worker *w, const struct spool_entry *entry, stru
 		report.err_tail = buffer_bytes(&entry->err_tail);
 		report.unpacked_directory = buffer_bytes(&entry->unpacked_directory);
 	}
-	if (entry->results.owner != 0 || entry->results.state != RESULT_NONE)
+	if (entry->results.owner != 0 || entry->results.state != RESULT_NONE ||
+	    max_u64(entry->out_size, entry->err_size) > OUTPUT_TAIL_MAX)
 		report.results_keep_s = result_checks_keep_s(w);
 	if (entry->results.state != RESULT_NONE && entry->results.end != RESULTS_UNPACKED)
 		report.results_bytes = results_bytes(entry);
@@ -378,6 +380,8 @@ void attempt_handle_report_ack(struct worker *w, const struct event *event, stru
 		w->spool.results_changed |= entry->unpacked_directory.len > 0;
 		buffer_fini(&entry->unpacked_directory);
 		owned_gaps_fini(&entry->gaps);
+		if (ack.keep_output)
+			needed_output_keep(&w->spool, entry);
 		if (ack.keep_checkpoint) {
 			promised_add_checkpoint(&w->spool, entry, outbox);
 		} else if (entry->checkpoint_bytes > 0 &&

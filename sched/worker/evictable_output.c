@@ -18,6 +18,7 @@ void evictable_outputs_fini(struct evictable_outputs *outputs)
 	free(outputs->owners);
 	output_holds_fini(&outputs->holds);
 	retained_outputs_fini(&outputs->held);
+	retained_outputs_fini(&outputs->needed);
 	*outputs = (struct evictable_outputs){0};
 }
 
@@ -80,6 +81,10 @@ void evictable_outputs_add(struct evictable_outputs *outputs, enum output_class 
 	struct retained_output copy = *output;
 
 	copy.output_class = (uint8_t)output_class;
+	if (copy.is_needed) {
+		retained_outputs_add(&outputs->needed, &copy);
+		return;
+	}
 	if (output_holds_cover(&outputs->holds, copy.attempt)) {
 		retained_outputs_add(&outputs->held, &copy);
 		return;
@@ -94,6 +99,8 @@ void evictable_outputs_add(struct evictable_outputs *outputs, enum output_class 
 struct retained_output evictable_outputs_take(struct evictable_outputs *outputs,
 					      const struct retained_output *output)
 {
+	if (output->is_needed)
+		return retained_outputs_take(&outputs->needed, output);
 	if (retained_outputs_find(&outputs->held, output->attempt) == output)
 		return retained_outputs_take(&outputs->held, output);
 	struct owner_output *owner = evictable_outputs_of(outputs, output->owner);
@@ -122,7 +129,7 @@ const struct retained_output *evictable_outputs_find(const struct evictable_outp
 
 	for (uint32_t i = 0; !found && (queue = evictable_outputs_queue(outputs, i)); i++)
 		found = retained_outputs_find(queue, attempt);
-	return found;
+	return found ? found : retained_outputs_find(&outputs->needed, attempt);
 }
 
 static const struct retained_output *find_held(const struct evictable_outputs *outputs,

@@ -28,6 +28,7 @@ struct evictable_outputs {
 	struct output_holds holds;
 	/* The output that `holds` cover. It has no place in the members above, and is not evicted. */
 	struct retained_outputs held;
+	struct retained_outputs needed; /* the same for that which `is_needed` */
 };
 
 /* The limit that an eviction serves. */

@@ -6,6 +6,7 @@
 #include "core/base/grow.h"
 #include "core/base/minmax.h"
 #include "sched/worker/internal.h"
+#include "sched/worker/needed_output.h"
 #include "sched/worker/unfetched.h"
 
 #define OVERDUE_INTERVAL_US UINT64_C(10000000)
@@ -113,15 +114,16 @@ static bool is_free_space_outdated(const struct worker_result_checks *checks)
 	return max_u64(known, actual) - min_u64(known, actual) > known / FREE_SPACE_DIVISOR;
 }
 
-static bool has_archives(const struct spool *s)
+static bool has_needed_files(const struct spool *s)
 {
-	return promised_next(s, &(struct promised_cursor){0});
+	return promised_next(s, &(struct promised_cursor){0}) ||
+	       needed_output_next(s, &(struct needed_cursor){0});
 }
 
 void result_checks_set_free_space(struct worker *w, uint64_t free_bytes)
 {
 	w->result_checks.free_bytes = free_bytes;
-	if (is_free_space_outdated(&w->result_checks) && has_archives(&w->spool))
+	if (is_free_space_outdated(&w->result_checks) && has_needed_files(&w->spool))
 		w->spool.results_changed = true;
 }
 
@@ -200,6 +202,19 @@ static void add_released(struct worker *w)
 				     &s->entries[i]->results);
 }
 
+static void add_output(struct worker *w, uint64_t cutoff_wall_us)
+{
+	struct worker_result_checks *checks = &w->result_checks;
+
+	for (struct needed_cursor output = {0}; needed_output_next(&w->spool, &output);) {
+		if (output.ended_wall_us >= cutoff_wall_us)
+			continue;
+		GROW(checks->items, checks->capacity, checks->count + 1, 16);
+		checks->items[checks->count++] = (struct result_check){
+			.attempt = output.attempt, .state = RESULT_PROMISED, .is_output = true};
+	}
+}
+
 /* `finds_expired` is false for the rounds that follow changes: an archive that a dependent keeps
  * beyond its time would be in each of them. */
 static void begin_round(struct worker *w, enum check_scope scope, bool finds_expired)
@@ -219,7 +234,9 @@ static void begin_round(struct worker *w, enum check_scope scope, bool finds_exp
 		if (result->receipt == RECEIPT_NEW)
 			result->receipt = RECEIPT_REPORTED;
 	}
-	if (!has_archives(&w->spool))
+	if (scope >= CHECK_PROMISED || cutoff_wall_us > 0)
+		add_output(w, scope >= CHECK_PROMISED ? UINT64_MAX : cutoff_wall_us);
+	if (!has_needed_files(&w->spool))
 		checks->next_overdue_us = UINT64_MAX;
 	if (scope >= CHECK_STORED)
 		add_released(w);
@@ -245,7 +262,7 @@ static void follow_change(struct worker *w, struct outbox *outbox)
 	struct worker_result_checks *checks = &w->result_checks;
 
 	result_checks_send_verdict(w, outbox);
-	if (is_free_space_outdated(checks) && has_archives(&w->spool))
+	if (is_free_space_outdated(checks) && has_needed_files(&w->spool))
 		send_checks(w, &(struct result_checks){0}, outbox);
 	want_round(checks, CHECK_OVERDUE);
 	checks->next_overdue_us = min_u64(checks->next_overdue_us, w->now_us + OVERDUE_INTERVAL_US);
@@ -329,6 +346,14 @@ static void apply_state(struct worker *w, const struct result_check *check, stru
 	}
 }
 
+static void apply_output_state(struct worker *w, const struct result_check *check)
+{
+	if (check->state != RESULT_RELEASED)
+		return;
+	needed_output_release(&w->spool, check->attempt);
+	w->next_retention_us = 0;
+}
+
 void result_checks_handle_states(struct worker *w, const struct event *event, struct outbox *outbox)
 {
 	struct worker_result_checks *checks = &w->result_checks;
@@ -338,7 +363,9 @@ void result_checks_handle_states(struct worker *w, const struct event *event, st
 	    !session_is_current(&w->session, &event->frame.peer, frame.fence))
 		return;
 	for (uint32_t i = 0; i < frame.count; i++) {
-		if (!ignores_release(w, &frame.items[i], frame.is_answer))
+		if (frame.items[i].is_output)
+			apply_output_state(w, &frame.items[i]);
+		else if (!ignores_release(w, &frame.items[i], frame.is_answer))
 			apply_state(w, &frame.items[i], outbox);
 	}
 	want_round(checks, frame.check_again);

@@ -38,6 +38,7 @@ struct retained_output {
 	uint64_t bytes; /* estimated disk usage */
 	struct stored_result results;
 	uint32_t owner;       /* as in struct spool_entry */
+	bool is_needed;       /* likewise */
 	uint8_t output_class; /* enum output_class, while it is evictable */
 };
 

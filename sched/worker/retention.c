@@ -1,5 +1,5 @@
 /* Output retention: evicts the output of finished attempts when it exceeds the age or size limit,
- * or the disk runs low. Promised results and held output are not evicted. */
+ * or the disk runs low. Promised results, and held or needed output, are not evicted. */
 #include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "sched/proto/files/disk_reserve.h"
@@ -49,7 +49,7 @@ static bool blocks_its_status(const struct spool_entry *entry)
 {
 	return entry->state == SPOOL_ACKED &&
 	       (entry->write_token != 0 || entry->status_due_us != UINT64_MAX) &&
-	       !stored_result_is_promised(&entry->results);
+	       !stored_result_is_promised(&entry->results) && !entry->is_output_needed;
 }
 
 /* Of the acknowledged attempts whose status file does not fit on the disk, delete the output of the

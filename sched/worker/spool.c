@@ -305,7 +305,8 @@ static void retain_output_only(struct spool *s, struct spool_entry *entry)
 					       .size = {entry->out_size, entry->err_size},
 					       .bytes = entry->disk_bytes,
 					       .results = entry->results,
-					       .owner = entry->owner};
+					       .owner = entry->owner,
+					       .is_needed = entry->is_output_needed};
 
 	if (stored_result_is_promised(&entry->results) && s->is_loading)
 		retained_outputs_append(&s->promised, &output);
@@ -336,9 +337,9 @@ static void trim_finished(struct spool *s, bool include_empty)
 	}
 }
 
-static bool is_held_by_reader(const struct spool *s, const struct spool_entry *entry)
+static bool awaits_reader(const struct spool *s, const struct spool_entry *entry)
 {
-	return output_holds_cover(&s->evictable.holds, entry->attempt);
+	return entry->is_output_needed || output_holds_cover(&s->evictable.holds, entry->attempt);
 }
 
 uint64_t spool_retained_bytes(const struct spool *s)
@@ -346,7 +347,7 @@ uint64_t spool_retained_bytes(const struct spool *s)
 	uint64_t bytes = s->idle_bytes + s->directories.bytes;
 
 	for (uint32_t i = s->idle_count; i < s->count; i++)
-		if (is_finished(s->entries[i]) && !is_held_by_reader(s, s->entries[i]))
+		if (is_finished(s->entries[i]) && !awaits_reader(s, s->entries[i]))
 			bytes += s->entries[i]->disk_bytes;
 	return bytes + s->evictable.bytes + s->promised.bytes;
 }
@@ -404,7 +405,7 @@ static const struct retained_output *next_by_size(struct spool *s, uint64_t byte
 		const struct spool_entry *entry = s->entries[i];
 
 		if (!is_finished(entry) || stored_result_is_promised(&entry->results) ||
-		    is_held_by_reader(s, entry))
+		    awaits_reader(s, entry))
 			continue;
 		evictable_outputs_of(&s->evictable, entry->owner)->weight += entry->disk_bytes;
 		if (entry->ended_wall_us < fresh_wall_us)
@@ -441,7 +442,7 @@ static void set_aside_held_output(struct spool *s)
 	for (uint32_t i = s->idle_count; i-- > 0;) {
 		struct spool_entry *entry = s->entries[i];
 
-		if (!has_no_output(entry) && is_held_by_reader(s, entry))
+		if (!has_no_output(entry) && awaits_reader(s, entry))
 			retain_output_only(s, entry);
 	}
 }
@@ -450,7 +451,7 @@ bool spool_evict_next(struct spool *s, uint64_t cutoff_wall_us, uint64_t bytes_m
 		      uint64_t fresh_wall_us, struct attempt *out)
 {
 	spool_park_idle(s);
-	if (s->evictable.holds.count > 0 && bytes_max > 0 && spool_retained_bytes(s) > bytes_max)
+	if (bytes_max > 0 && spool_retained_bytes(s) > bytes_max)
 		set_aside_held_output(s);
 	struct spool_entry *entry = oldest_idle(s);
 	bool over_limit = bytes_max > 0 && spool_retained_bytes(s) > bytes_max;
@@ -587,7 +588,8 @@ CODEC_TABLE(status_file, status_file,
 	    FIELDS_IF(status_needs_reason, FIELD_ENUM(entry.end_reason, END_REASON_LIMIT)),
 	    FIELDS_IF_SET(FIELD_TEXT(unpacked_directory, UNPACKED_PATH_MAX)),
 	    FIELDS_IF_SET(FIELDS_OUTPUT_GAPS(gaps)),
-	    FIELDS_IF_SET(FIELDS_OUTPUT_WRITES(gaps)));
+	    FIELDS_IF_SET(FIELDS_OUTPUT_WRITES(gaps)),
+	    FIELDS_IF_SET(FIELD_BOOL(entry.is_output_needed)));
 
 enum err spool_status_encode(const struct spool_entry *entry, struct buffer *out)
 {

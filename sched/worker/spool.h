@@ -133,6 +133,7 @@ struct spool_entry {
 	struct resource_usage usage;
 	uint64_t disk_bytes; /* estimated */
 	struct stored_result results;
+	bool is_output_needed;      /* see needed_output.h */
 	enum file_fault file_fault; /* CLOSING: as the keeper has reported it */
 	enum end_reason end_reason; /* see spool_entry_set_reason() */
 	enum save_failure save_failure;
@@ -276,7 +277,7 @@ const struct retained_output *spool_find_retained(const struct spool *s, struct 
  * Output is evicted if it ended before `cutoff_wall_us`. If the total exceeds `bytes_max`
  * (0: unlimited), or there are too many records, the owner who has the most loses some. Promised
  * results count towards the total, but not for their owner, and are not evicted. Output that a reader
- * holds neither counts nor is evicted.
+ * holds, or that is needed, neither counts nor is evicted.
  *
  * Entries that ended at or after `fresh_wall_us` stay for their clients if they would fit without the
  * older output. The total can therefore reach twice `bytes_max`. */

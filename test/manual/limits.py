@@ -71,7 +71,7 @@ LIMITS = {
         "Ended jobs": "history_keep_s",
         "Done or cancelled jobs": "history_jobs",
         "Failed or aborted jobs": "history_failed_jobs",
-        "Successful elements with `--keep` or `--download`": "JOBS_MAX, HISTORY_MAX",
+        "Successful elements with `--keep` or `--download`": "JOBS_MAX",
         "Idempotency keys": "USER_KEY_TTL_S, IDEMPOTENCY_KEYS_MAX, GENERATED_KEY_TTL_S",
         "The end of each output stream": "OUTPUT_TAIL_MAX",
         "Output, on each worker":

@@ -648,8 +648,7 @@ static int finish(struct gatherer *g, const struct results_release_request *conf
 		code = confirm_elements(g);
 	if (g->output)
 		g->output->is_finished = settled == gaps.total;
-	else if (settled == gaps.total &&
-		 (g->input_names.columns.count > 0 || job_array_count(&g->job.range) > HISTORY_MAX))
+	else if (settled == gaps.total && g->job.is_array)
 		array_reading_finish(g->c, g->job.job);
 	if (g->is_catching_up)
 		return code;

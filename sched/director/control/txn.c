@@ -9,6 +9,7 @@
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/accounting.h"
 #include "sched/director/control/jobs/job_events.h"
+#include "sched/director/control/results/output_terms.h"
 #include "sched/director/control/results/result_terms.h"
 #include "sched/director/model/audit.h"
 #include "sched/job/gang.h"
@@ -125,13 +126,14 @@ static struct pending_batch *stage_record(struct director *d, struct job_entry *
 					  const struct parallel_step *only_ended)
 {
 	struct pending_batch *batch;
-	struct job adjusted, with_term, accounted, announced;
+	struct job adjusted, with_term, with_output_term, accounted, announced;
 
 	must(d->serving);
 	must(entry->pending_token == 0);
 	must(id_equal(entry->id, job->id));
 	job = keep_retry_order(d, entry, job, &adjusted);
 	job = result_terms_observe(d, entry, job, &with_term);
+	job = output_terms_observe(d, entry, job, &with_output_term);
 	job = accounting_observe(d, entry, job, only_ended, &accounted);
 	job = job_events_observe(d, entry, job, &announced);
 	buffer_clear(&d->scratch.record);

@@ -283,9 +283,9 @@ void array_index_list_changed(struct array_index *index, struct array_state *arr
 /* About what a task's result and its entry in the attempt history add to an element's record. */
 #define BYTES_PER_TASK 100u
 
-bool array_state_is_ungathered(const struct array_state *array)
+bool array_state_is_unread(const struct array_state *array)
 {
-	return array->progress.is_ungathered && (array->has_output || !id_is_none(array->lines));
+	return array->progress.is_unread && (array->has_output || !id_is_none(array->lines));
 }
 
 void array_state_note_output(struct array_index *index, struct array_state *array)
@@ -293,7 +293,7 @@ void array_state_note_output(struct array_index *index, struct array_state *arra
 	const uint32_t count = array->ended[ELEMENT_SUCCEEDED].count;
 
 	array->has_output = true;
-	if (array->keeps_elements || !array_state_is_ungathered(array))
+	if (array->keeps_elements || !array_state_is_unread(array))
 		return;
 	sync_history(index, array, ELEMENT_SUCCEEDED, count, 0);
 	array->keeps_elements = true;
@@ -306,7 +306,7 @@ static void update_retention(struct array_index *index, struct array_state *arra
 {
 	const struct job_spec *spec = &job->spec;
 	const bool keeps_elements = spec->keep || spec->exec_options.files.download.len > 0 ||
-				    job->progress.has_reader || array_state_is_ungathered(array);
+				    job->progress.has_reader || array_state_is_unread(array);
 
 	if (array->spec_size > 0 && array->keeps_elements == keeps_elements)
 		return;
@@ -342,6 +342,9 @@ void array_state_update(struct array_index *index, struct array_state *array, co
 	array->max_failures = job->spec.max_failures;
 	array->results.confirmed_us = job->results.confirmed_us;
 	array->results.deleted_us = job->results.deleted_us;
+	array->results.output_released_us = job->results.output_released_us;
+	array->results.output_until_us = job->results.output_until_us;
+	array->results.is_output_unwanted = job->results.is_output_unwanted;
 	if (array->next_index < array->progress.next_index)
 		array->next_index = array->progress.next_index;
 }

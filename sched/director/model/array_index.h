@@ -70,6 +70,7 @@ struct array_state {
 	struct job_results results;     /* from the record; `keep_s` is its elements' longest */
 	bool may_have_results;          /* see job_may_have_results(); of any element */
 	bool has_output;                /* an ended element has printed something */
+	uint64_t last_output_us;        /* the latest end of one with results.output_bytes */
 	uint32_t next_index;            /* lowest index that may not have a record */
 	uint32_t highest_index;         /* no higher index has a record */
 	/* While it `follows`, only elements below this index may start without a record. */
@@ -142,8 +143,8 @@ void array_state_rewind(struct array_state *array);
 /* Update the totals after an element was added to (+1) or removed from (-1) `list`. */
 void array_index_list_changed(struct array_index *index, struct array_state *array,
 			      const struct job_list *list, int32_t delta);
-/* See sched/director/control/arrays/ungathered.h. */
-bool array_state_is_ungathered(const struct array_state *array);
+/* See sched/director/control/results/unread_output.h. */
+bool array_state_is_unread(const struct array_state *array);
 void array_state_note_output(struct array_index *index, struct array_state *array);
 /* Copy range and progress from the array's record. If `retried_us` or `cancelled` changes, the
  * caller must first empty `to_retry` and the list of failed elements. */

@@ -115,6 +115,9 @@ struct job_flow {
 	TAILQ_ENTRY(job_flow) placeable_link; /* likewise, unless it is_unplaceable */
 	LIST_ENTRY(job_flow) class_link;      /* likewise */
 	bool is_unplaceable;
+	/* For an array; set by sched/director/control/results/result_quota.c. */
+	bool needs_output_room; /* it has unread output, and would add to it */
+	bool lacks_output_records; /* and its owner's elements with such fill their share of the state */
 	uint64_t kept_as_of_us;       /* if so, or if empty: the last start that `kept` reflects */
 	uint64_t last_stamp;          /* of the job that was removed last */
 	uint32_t postponed_count;     /* its first jobs, in the queue's `postponed` */

@@ -119,6 +119,8 @@ static void link_to_array(struct job_index *index, struct job_entry *entry, cons
 		array->may_have_results = array->may_have_results || job_may_have_results(job);
 		if (job->out_size > 0 || job->err_size > 0)
 			array_state_note_output(&index->arrays, array);
+		if (job->results.output_bytes > 0)
+			array->last_output_us = max_u64(array->last_output_us, job->ended_us);
 	}
 	if (job->assigned_us > 0 &&
 	    (array->started_us == 0 || job->assigned_us < array->started_us))
@@ -234,9 +236,13 @@ static void copy_results(struct job_index *index, struct job_entry *entry, const
 	entry->results_were_read = job->results.was_read;
 	entry->results_were_received = entry->results_were_received && entry->ended;
 	copy_results_size(entry, job);
-	if (entry->results_fate == RESULTS_ABSENT && !entry->has_unpacked)
+	entry->unread_kib = job->is_step_view ? 0 : round_up_to_kib(job->results.output_bytes);
+	index->last_term_us = max_u64(index->last_term_us, job->results.output_until_us);
+	const bool has_results = entry->results_fate != RESULTS_ABSENT || entry->has_unpacked;
+
+	if (!has_results && entry->unread_kib == 0)
 		return;
-	if (entry->ended)
+	if (has_results && entry->ended)
 		note_term(index, entry, job);
 	entry->record_size =
 		(uint32_t)(RECORD_BASE_SIZE + job->spec.command.len + job->spec.steps.len +

@@ -65,10 +65,11 @@ struct job_entry {
 	uint32_t kill_after_ms;
 	uint32_t results_keep_s;  /* 0 if its workers did not say; TERM_S for KEEP_UNTIL_FETCHED */
 	uint32_t results_until_s; /* results.until_us, rounded up; UINT32_MAX for no term */
-	uint32_t record_size;     /* estimated, and only if it has results */
+	uint32_t record_size;     /* estimated, and only if it has results or unread output */
 	uint32_t owner_hash;  /* of an array, an ended job or one with files; owner_key_hash() */
 	uint32_t results_kib; /* results.bytes, rounded up; 0 for an array */
 	uint32_t output_kib;  /* of its last attempt, if it has results */
+	uint32_t unread_kib;  /* results.output_bytes, rounded up */
 	uint64_t pending_token;
 	struct pending_submit *pending_submit;
 	struct worker_entry *worker;

@@ -224,15 +224,19 @@ enum result_shortage {
 	SHORTAGE_OWNER_QUOTA,
 	SHORTAGE_WORKER_QUOTA,
 	SHORTAGE_RECORDS,
+	SHORTAGE_OUTPUT,
+	SHORTAGE_OUTPUT_RECORDS,
 };
 
-/* An owner whose jobs get no room for their results on one worker. */
+/* An owner whose jobs get no room for their results, or their unread output, on one worker. */
 struct full_quota {
 	struct id worker;
 	uint32_t owner_hash;
-	enum result_shortage shortage;
-	bool admits_dependents; /* it would not be full without the inputs */
+	enum result_shortage shortage; /* for results */
+	bool admits_dependents;        /* it would not be full without the inputs */
 	bool is_mostly_checkpoints;
+	bool is_output_full;
+	bool output_fills_disk; /* it is also far beyond that quota */
 };
 
 /* Starts as zero. */

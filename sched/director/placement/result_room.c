@@ -3,6 +3,11 @@
 
 #include "core/base/grow.h"
 
+static bool saves_results(const struct job_flow *flow)
+{
+	return (flow->job_class->required_capabilities & NEEDS_RESULT_ROOM) != 0;
+}
+
 const struct owner_records *result_room_find_full_records(const struct worker_table *table,
 							  const struct job_flow *flow)
 {
@@ -42,18 +47,29 @@ enum result_shortage result_room_check_quotas(const struct full_quotas *quotas, 
 	const struct full_quota *quota = result_room_find_full_quota(quotas, worker, flow);
 	const bool is_dependent = flow->job_class->required_capabilities & NEEDS_ROOM_AS_DEPENDENT;
 
-	if (!quota || (is_dependent && quota->admits_dependents))
+	if (!quota)
+		return SHORTAGE_NONE;
+	if (flow->needs_output_room && quota->is_output_full)
+		return SHORTAGE_OUTPUT;
+	if (!saves_results(flow) || (is_dependent && quota->admits_dependents))
 		return SHORTAGE_NONE;
 	return quota->shortage;
+}
+
+bool result_room_is_needed(const struct job_flow *flow)
+{
+	return saves_results(flow) || flow->needs_output_room;
 }
 
 enum result_shortage result_room_check(const struct worker_table *table,
 				       const struct worker_entry *worker,
 				       const struct job_flow *flow)
 {
-	if (!flow || !(flow->job_class->required_capabilities & NEEDS_RESULT_ROOM))
+	if (!flow || !result_room_is_needed(flow))
 		return SHORTAGE_NONE;
-	if (result_room_find_full_records(table, flow))
+	if (flow->lacks_output_records)
+		return SHORTAGE_OUTPUT_RECORDS;
+	if (saves_results(flow) && result_room_find_full_records(table, flow))
 		return SHORTAGE_RECORDS;
 	return result_room_check_quotas(&table->full_quotas, worker->id, flow);
 }
@@ -66,6 +82,9 @@ const char *result_shortage_text(enum result_shortage shortage)
 		[SHORTAGE_WORKER_QUOTA] = "the owner's share of all results is full",
 		[SHORTAGE_RECORDS] =
 			"the owner's jobs with results fill their share of the cluster state",
+		[SHORTAGE_OUTPUT] = "the owner's quota for arrays' unread output is full",
+		[SHORTAGE_OUTPUT_RECORDS] =
+			"the owner's arrays with unread output fill their share of the state",
 	};
 
 	return texts[shortage];

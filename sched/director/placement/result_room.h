@@ -1,5 +1,5 @@
-/* Whether a job that saves results has room for them: in its worker's quota
- * (sched/director/control/results/result_usage.h), and for its record in the state. */
+/* Whether a job has room for its results, or an array for its unread output: in its worker's
+ * quota (sched/director/control/results/result_usage.h), and for its record in the state. */
 #pragma once
 
 #include "sched/director/model/fair_queue.h"
@@ -10,7 +10,8 @@ const struct owner_records *result_room_find_full_records(const struct worker_ta
 /* NULL unless the flow's owner has filled a quota on that worker. */
 const struct full_quota *result_room_find_full_quota(const struct full_quotas *quotas,
 						     struct id worker, const struct job_flow *flow);
-/* For a flow that saves results. */
+/* Whether the flow saves results, or adds to unread output. */
+bool result_room_is_needed(const struct job_flow *flow);
 enum result_shortage result_room_check_quotas(const struct full_quotas *quotas, struct id worker,
 					      const struct job_flow *flow);
 /* A NULL flow stands for no job in particular, and has no shortage. */

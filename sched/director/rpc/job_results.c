@@ -10,6 +10,7 @@
 #include "sched/director/control/results/job_directories.h"
 #include "sched/director/control/results/result_retention.h"
 #include "sched/director/control/results/result_terms.h"
+#include "sched/director/control/results/unread_output.h"
 #include "sched/director/control/role/failover.h"
 #include "sched/director/control/role/schema_upgrade.h"
 #include "sched/director/rpc/handlers.h"
@@ -198,9 +199,10 @@ void rpc_handle_array_reader(struct director *d, const struct rpc_request *reque
 	struct job_entry *entry = job_index_find(&d->jobs, view.job.id);
 
 	view.job.progress.has_reader = args.has_reader;
-	if (!args.has_reader && !args.is_unfinished)
-		view.job.progress.is_ungathered = false;
-	reply_ok_on_commit(txn_stage_job(d, entry, &view.job), reply);
+	if (!args.has_reader && !args.is_unfinished && is_owner(d, &view.job, reply))
+		reply_ok_on_commit(unread_output_stage_release(d, entry, &view.job), reply);
+	else
+		reply_ok_on_commit(txn_stage_job(d, entry, &view.job), reply);
 }
 
 /* --- Confirming and deleting --- */
@@ -302,7 +304,15 @@ void rpc_handle_results_delete(struct director *d, const struct rpc_request *req
 
 	if (!entry)
 		return;
-	if (job.spec.exec_options.files.download.len == 0) {
+	const bool saves_files = job.spec.exec_options.files.download.len > 0;
+
+	if (!saves_files && job_is_array(&job) && file_is_needed(d, entry, FILE_OUTPUT)) {
+		struct pending_batch *batch = unread_output_stage_release(d, entry, &job);
+
+		reply_ok_on_commit(batch, reply);
+		if (!is_owner(d, &job, reply))
+			txn_audit(d, batch, reply, "job delete-results", id_text(job.id).s);
+	} else if (!saves_files) {
 		reply_conflict(d, reply, "the job kept no files");
 	} else if (!entry->ended) { /* its other steps may be waiting for the room */
 		job.results.unpacked = (struct unpacked_files){0};

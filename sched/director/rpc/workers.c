@@ -9,12 +9,12 @@
 #include "core/base/text.h"
 #include "sched/api/workers.h"
 #include "sched/director/control/access/authorize.h"
-#include "sched/director/control/arrays/ungathered.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/reply.h"
 #include "sched/director/control/results/holders.h"
 #include "sched/director/control/results/result_moves.h"
 #include "sched/director/control/results/spare_copies.h"
+#include "sched/director/control/results/unread_output.h"
 #include "sched/director/control/role/standbys.h"
 #include "sched/director/control/workers/announce.h"
 #include "sched/director/control/workers/drains.h"
@@ -545,11 +545,11 @@ void rpc_handle_worker_results(struct director *d, const struct rpc_request *req
 		return;
 	struct sole_files found = find_for_caller(d, worker, &args, &reply->caller);
 	struct held_results results = describe_copies(worker, &found);
-	struct id sweeps[UNGATHERED_LISTED_MAX];
+	struct id sweeps[UNREAD_LISTED_MAX];
 
 	if (args.action == WORKER_ACTION_QUERY)
-		results.ungathered =
-			bytes_of(sweeps, ungathered_list(d, worker->id, sweeps) * sizeof(*sweeps));
+		results.unread_arrays = bytes_of(sweeps, unread_output_list(d, worker->id, sweeps) *
+								 sizeof(*sweeps));
 	/* A leave waits for as long as it hears that a count is pending. */
 	if (args.action == WORKER_ACTION_LEAVE && held_results_are_pending(&results) &&
 	    !result_moves_can_commit(d))

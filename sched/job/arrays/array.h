@@ -43,7 +43,7 @@ struct array_progress {
 	/* `witan run` is printing its output, so the history treats it as if it had `keep`.
 	 * It is no lease, because a client that waits for a pager cannot renew one. */
 	bool has_reader;
-	bool is_ungathered; /* see sched/director/control/arrays/ungathered.h */
+	bool is_unread; /* the history keeps it; see sched/director/control/results/unread_output.h */
 };
 
 /* Parse `1-1000`, `0-30:10` (0, 10, 20 and 30) or a single number. Fails with ERR_USAGE. */

@@ -241,7 +241,7 @@ CODEC_TABLE(job, job,
 	    FIELDS_IF(has_reasons,
 		      FIELD_ENUM(end_reason, END_REASON_LIMIT),
 		      FIELD_ENUM(archived_state, JOB_STATE_COUNT)),
-	    FIELDS_IF_SET(FIELD_BOOL(progress.is_ungathered)),
+	    FIELDS_IF_SET(FIELD_BOOL(progress.is_unread)),
 	    FIELDS_IF_SET(FIELD_FIXED(results.unpacked.steps),
 			  FIELD_TEXT(results.unpacked.directory, UNPACKED_PATH_MAX),
 			  FIELD_U32(results.unpacked.step),
@@ -257,7 +257,11 @@ CODEC_TABLE(job, job,
 		      FIELD_BOOL(checkpoint.awaits_worker),
 		      FIELD_CUSTOM(checkpoint.earlier_blob, blob_id),
 		      FIELD_U32(checkpoint.earlier_attempt)),
-	    FIELDS_IF_SET(FIELD_U32(results.directory_attempt)));
+	    FIELDS_IF_SET(FIELD_U32(results.directory_attempt)),
+	    FIELDS_IF_SET(FIELD_U64(results.output_bytes),
+			  FIELD_U64(results.output_released_us),
+			  FIELD_U64(results.output_until_us),
+			  FIELD_BOOL(results.is_output_unwanted)));
 
 static enum err decode_job(struct bytes record, bool trusts_lists, struct job *out)
 {

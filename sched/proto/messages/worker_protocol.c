@@ -191,7 +191,8 @@ CODEC(report_ack,
       FIELDS_OPTIONAL(FIELD_BOOL(release_workdir)),
       FIELDS_IF_SET(FIELD_BOOL(keep_checkpoint)),
       FIELDS_IF_SET(FIELD_BOOL(is_job_cancelled)),
-      FIELDS_IF_SET(FIELD_BOOL(may_need_checkpoint)));
+      FIELDS_IF_SET(FIELD_BOOL(may_need_checkpoint)),
+      FIELDS_IF_SET(FIELD_BOOL(keep_output)));
 
 CODEC(lease_request,
       FIELD_ID(node),

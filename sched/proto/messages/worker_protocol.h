@@ -202,6 +202,7 @@ struct report_ack {
 	bool keep_checkpoint;     /* the schedulers could not store it */
 	bool is_job_cancelled;    /* for STEP_OF_QUESTION; or aborted, or out of the history */
 	bool may_need_checkpoint; /* the schedulers may evict it, so keep it like output */
+	bool keep_output;         /* it is needed, until a check says otherwise (result_checks.h) */
 };
 
 struct lease_request {

@@ -50,7 +50,7 @@ CODEC(held_results,
       FIELDS_IF_SET(FIELD_ENUM(leave, LEAVE_STATE_COUNT)),
       FIELDS_IF_SET(FIELD_BOOL(runs_hooks)),
       FIELDS_IF_SET(FIELD_U32(unlisted)),
-      FIELDS_IF_SET(FIELD_BIN(ungathered, FRAME_MAX)),
+      FIELDS_IF_SET(FIELD_BIN(unread_arrays, FRAME_MAX)),
       FIELDS_IF_SET(FIELD_STR(definitions)));
 
 CODEC(held_results_request,

@@ -33,8 +33,8 @@ struct held_results {
 	enum leave_state leave;
 	bool runs_hooks;   /* such as the last job's epilog, for which a drain waits too */
 	uint32_t unlisted; /* the results for which `jobs` has no room */
-	/* From the director, for a query: the ids of sweeps whose ungathered output is on the worker. */
-	struct bytes ungathered;
+	/* From the director, for a query: the ids of arrays whose unread output is on the worker. */
+	struct bytes unread_arrays;
 	/* For users: the services and calendar entries whose uploads are among the files. In `jobs`,
 	 * id_none stands for each, and for files that the director has yet to count. */
 	char definitions[HELD_DEFINITIONS_TEXT_MAX];

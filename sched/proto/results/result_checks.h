@@ -42,6 +42,7 @@ struct result_check {
 	/* UPGRADE_FROM(0.6.0): delete this. Its director reads `is_unpacked` only if it follows. */
 	bool unused;
 	bool was_received; /* from the worker: a client or dependent has read all of it */
+	bool is_output; /* it is about output that an acknowledgement has told the worker to keep */
 };
 
 struct result_checks {

@@ -92,7 +92,8 @@ struct world {
 	struct director *director[DIRECTORS];
 	struct outbox *outbox;
 	uint64_t now_us, wall_us, position, term, link;
-	bool brief; /* what ends took no time to speak of */
+	bool brief;  /* what ends took no time to speak of */
+	bool silent; /* jobs print nothing, so the history keeps no array for its output */
 	int leader;
 	enum store_mode store;
 	bool fences_rest;
@@ -248,8 +249,8 @@ static void fake_report(struct world *w, struct fake *f, struct attempt attempt,
 				   .code = code,
 				   .started_wall_us = w->wall_us,
 				   .ended_wall_us = w->wall_us + (w->brief ? 1000 : SECOND),
-				   .out_size = 2,
-				   .out_tail = BYTES("ok")};
+				   .out_size = w->silent ? 0 : 2,
+				   .out_tail = w->silent ? BYTES("") : BYTES("ok")};
 	struct buffer b;
 	enum err err;
 

@@ -155,6 +155,11 @@ static struct array_reader *find_reader(const struct director *d, struct id arra
 	return NULL;
 }
 
+bool array_readers_include(const struct director *d, const struct array_state *array)
+{
+	return find_reader(d, array->job) != NULL;
+}
+
 static void remove_reader(struct director *d, struct array_reader *reader)
 {
 	struct array_state *array = find_array(d, reader->array);

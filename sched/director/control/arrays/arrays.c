@@ -452,8 +452,11 @@ static void count_pruned(const struct director *d, const struct array_state *ele
 
 /* Whether the element may go before an older one that is needed. One that has saved nothing waits
  * for its confirmation too, or the array's download would take it for lost. */
-static bool may_overtake(const struct director *d, const struct job_entry *entry)
+static bool may_overtake(const struct director *d, const struct job *array,
+			 const struct job_entry *entry)
 {
+	if (array->spec.exec_options.files.download.len == 0 && !entry->has_checkpoint)
+		return true;
 	return results_are_released(d, entry);
 }
 
@@ -483,7 +486,7 @@ static struct pending_batch *prune_elements(struct director *d, struct array_sta
 			has_passed_needed = true;
 		} else if (has_passed_needed && entry->ended_us >= overtake_before_us) {
 			break;
-		} else if (has_passed_needed && !may_overtake(d, entry)) {
+		} else if (has_passed_needed && !may_overtake(d, &array, entry)) {
 			continue;
 		} else if (may_prune(d, &array, entry, is_purge)) {
 			pruned[count++] = entry;

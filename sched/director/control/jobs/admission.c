@@ -9,7 +9,6 @@
 #include "core/proto/rpc.h"
 #include "sched/api/jobs.h"
 #include "sched/director/control/access/certified_labels.h"
-#include "sched/director/control/arrays/ungathered.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/job_numbers.h"
 #include "sched/director/control/jobs/prerequisite.h"
@@ -286,7 +285,7 @@ void admission_add_job(struct director *d, const struct submit_request *submit,
 		job.spec.kill_after_ms = d->config.kill_after_ms;
 	if (job.spec.max_output == 0)
 		job.spec.max_output = d->config.max_output;
-	ungathered_mark(&job);
+	job.progress.is_unread = job_is_array(&job);
 	job_submit(&job);
 	pending->job = job.id;
 	memcpy(pending->key, submit->key, sizeof(pending->key));

@@ -11,12 +11,12 @@
 #include "sched/auth/records.h"
 #include "sched/director/control/arrays/arrays.h"
 #include "sched/director/control/arrays/line_records.h"
-#include "sched/director/control/arrays/ungathered.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/job_lookup.h"
 #include "sched/director/control/results/inputs.h"
 #include "sched/director/control/results/result_quota.h"
 #include "sched/director/control/results/result_retention.h"
+#include "sched/director/control/results/unread_output.h"
 #include "sched/director/control/role/wall_clock.h"
 #include "sched/director/control/txn.h"
 #include "sched/job/spec/idempotency.h"
@@ -97,7 +97,7 @@ static uint32_t evict_excess(struct director *d, enum history_class history_clas
 	for (uint32_t i = 0; i < count; i++) {
 		const struct array_state *array = job_index_as_array(&d->jobs, entry_of(nodes[i]));
 
-		if (array && (array->progress.has_reader || ungathered_keeps_record(d, array)))
+		if (array && (array->progress.has_reader || unread_output_keeps_record(d, array)))
 			job_history_move(&d->jobs.history, nodes[i], HISTORY_KEPT);
 		else
 			evict(d, entry_of(nodes[i]));
@@ -190,7 +190,7 @@ static void sweep_history(struct director *d)
 		[ELEMENT_FAILED] = failure_rule(d, d->config.elements_max),
 		[ELEMENT_UNSTARTED] = failure_rule(d, d->config.elements_max)};
 
-	ungathered_make_room(d);
+	unread_output_make_room(d);
 	retry_evictions(d, HISTORY_PURGING, SWEEP_PER_TURN);
 	sweep_class(d, HISTORY_ARCHIVED, success_rule(d, d->config.history_max));
 	sweep_class(d, HISTORY_FAILED, failure_rule(d, d->config.history_max));

@@ -3,7 +3,6 @@
 
 #include <stdio.h>
 
-#include "sched/director/control/arrays/ungathered.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/queue/pinned_jobs.h"
 #include "sched/director/control/queue/shortage_waits.h"
@@ -121,10 +120,8 @@ void steps_retry_job(struct director *d, struct job *job)
 		parallel_apply_action(job, JOB_ACTION_RETRY, txn_stamp(d), txn_step_buffers(d));
 	else
 		job_retry(job);
-	if (job_is_array(job)) {
+	if (job_is_array(job))
 		job->progress.retried_us = txn_stamp(d);
-		ungathered_mark(job);
-	}
 }
 
 void steps_replace_upload(struct director *d, struct job *job, const struct blob_id *upload)

@@ -3,6 +3,7 @@
 
 #include "sched/director/control/context.h"
 #include "sched/director/control/results/inputs.h"
+#include "sched/director/control/results/output_terms.h"
 #include "sched/director/control/results/result_terms.h"
 
 /* The copy for a dependent or a drain stays pinned for as long as the results are needed, because
@@ -88,6 +89,13 @@ static struct file_need need_of_checkpoint(const struct director *d, const struc
 	return (struct file_need){.verdict = FILE_NEEDED};
 }
 
+static struct file_need need_of_output(const struct director *d, const struct job_entry *entry)
+{
+	if (!output_terms_is_needed(d, entry))
+		return (struct file_need){.verdict = FILE_CACHE};
+	return (struct file_need){.verdict = FILE_NEEDED, .for_owner = entry->ended};
+}
+
 struct file_need file_need(const struct director *d, const struct job_entry *entry,
 			   enum file_kind kind)
 {
@@ -98,6 +106,8 @@ struct file_need file_need(const struct director *d, const struct job_entry *ent
 		return need_of_unpacked(d, entry);
 	case FILE_CHECKPOINT:
 		return need_of_checkpoint(d, entry);
+	case FILE_OUTPUT:
+		return need_of_output(d, entry);
 	}
 	return (struct file_need){.verdict = FILE_NEEDED};
 }

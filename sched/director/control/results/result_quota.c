@@ -10,6 +10,7 @@
 #include "sched/director/control/context.h"
 #include "sched/director/control/results/file_need.h"
 #include "sched/director/control/results/result_usage.h"
+#include "sched/director/control/results/unread_output.h"
 #include "sched/director/control/txn.h"
 #include "sched/director/placement/placement.h"
 #include "sched/director/placement/result_room.h"
@@ -22,6 +23,8 @@
  * eighth, that quarter is for all owners together, and only those without such records go on. */
 #define ROOM_PER_OWNER    4u
 #define STATE_PER_RESERVE 8u
+/* The records of elements with unread output may take this much of the state, in equal shares. */
+#define OUTPUT_RECORDS_PERCENT 40u
 /* The pause grows with the number of jobs, so that the checks' share of the CPU does not. */
 #define PAUSE_US         UINT64_C(1000000)
 #define PAUSE_PER_JOB_US UINT64_C(20)
@@ -35,6 +38,7 @@
 #define GATHERING_RENEWAL_US UINT64_C(60000000)
 
 #define REMEDY               "`job fetch` or `job delete-results` on those in `witan jobs --results` makes room"
+#define OUTPUT_REMEDY        "`job fetch --results DIR` or `job delete-results` on ended arrays makes room"
 #define CHECKPOINT_REMEDY                                                                          \
 	"failed jobs keep checkpoints there; `witan job archive` on those in `witan jobs "         \
 	"--results` makes room"
@@ -42,14 +46,16 @@
 struct result_quota_state {
 	/* As of the last check, plus the reports since. It may be too high. */
 	struct result_usage usage;
-	bool is_outdated; /* a job with files has changed since */
+	bool is_outdated;          /* a job with files has changed since */
+	bool lacks_output_records; /* some array's flow does */
 	uint64_t checked_us, next_array_check_us;
 	uint64_t next_check_size; /* of the state */
 };
 
 static bool has_shortage(const struct director *d)
 {
-	return d->workers.full_quotas.count > 0 || d->workers.full_record_count > 0;
+	return d->workers.full_quotas.count > 0 || d->workers.full_record_count > 0 ||
+	       d->result_quota->lacks_output_records;
 }
 
 /* --- The workers --- */
@@ -73,7 +79,8 @@ static bool full_quotas_equal(const struct full_quotas *a, const struct full_quo
 		const struct full_quota *x = &a->items[i], *y = &b->items[i];
 
 		if (!id_equal(x->worker, y->worker) || x->owner_hash != y->owner_hash ||
-		    x->shortage != y->shortage || x->admits_dependents != y->admits_dependents)
+		    x->shortage != y->shortage || x->admits_dependents != y->admits_dependents ||
+		    x->is_output_full != y->is_output_full)
 			return false;
 	}
 	return true;
@@ -145,10 +152,40 @@ void result_quota_add_report(struct director *d, const struct job *job, struct i
 		review_worker(d, worker);
 }
 
+/* Placement caches its answers, which these change only during a shortage. */
+static void set_output_needs(struct director *d, struct job_flow *flow, bool needs_room,
+			     bool lacks_records)
+{
+	if (flow->lacks_output_records != lacks_records ||
+	    (flow->needs_output_room != needs_room && has_shortage(d)))
+		d->workers.version++;
+	flow->needs_output_room = needs_room;
+	flow->lacks_output_records = lacks_records;
+}
+
+void result_quota_add_output(struct director *d, const struct job *element, struct id worker_id,
+			     uint64_t bytes)
+{
+	const struct worker_entry *worker = worker_table_find(&d->workers, worker_id);
+	const struct job_entry *array = job_index_find(&d->jobs, element->array_id);
+
+	result_usage_add(&d->result_quota->usage, worker_id,
+			 owner_key_hash(OWNER_OF(d->map, element).key), USAGE_OUTPUT, bytes);
+	d->result_quota->is_outdated = true;
+	if (array && array->flow)
+		set_output_needs(d, array->flow, true, array->flow->lacks_output_records);
+	if (worker)
+		review_worker(d, worker);
+}
+
 void result_quota_job_changed(struct director *d, const struct job_entry *entry)
 {
+	const struct array_state *array = job_index_as_array(&d->jobs, entry);
+
+	if (entry->unread_kib > 0 || (array && array->last_output_us > 0))
+		d->result_quota->is_outdated = true;
 	if (entry->results_kib > 0 || entry->results_fate != RESULTS_ABSENT || entry->has_inputs ||
-	    entry->had_checkpoint_holder)
+	    entry->had_checkpoint_holder || entry->has_unpacked)
 		d->result_quota->is_outdated = true;
 }
 
@@ -177,7 +214,7 @@ static void add_record(struct record_tally *tally, const struct job_entry *entry
 }
 
 /* The caller frees `owners`. */
-static struct record_tally count_needed_records(const struct director *d)
+static struct record_tally count_needed_records(const struct director *d, enum file_kind kind)
 {
 	const struct job_order *order = &d->jobs.order;
 	struct record_tally tally = {0};
@@ -185,7 +222,7 @@ static struct record_tally count_needed_records(const struct director *d)
 	for (uint32_t i = 0; i < order->count; i++) {
 		const struct job_entry *entry = order->slots[i].entry;
 
-		if (entry && file_need(d, entry, FILE_RESULTS).for_owner)
+		if (entry && file_need(d, entry, kind).for_owner)
 			add_record(&tally, entry);
 	}
 	return tally;
@@ -222,7 +259,7 @@ static void find_full_records(struct director *d, bool is_state_nearly_full)
 	struct record_tally full = {0};
 
 	if (is_state_nearly_full)
-		full = count_needed_records(d);
+		full = count_needed_records(d, FILE_RESULTS);
 	keep_full_owners(d, &full);
 	bool has_changed = full.count != table->full_record_count;
 
@@ -235,13 +272,50 @@ static void find_full_records(struct director *d, bool is_state_nearly_full)
 		table->version++;
 }
 
+static bool fills_output_records(const struct director *d, const struct record_tally *tally,
+				 uint32_t owner_hash)
+{
+	const uint64_t bytes_max = d->config.state_max / 100 * OUTPUT_RECORDS_PERCENT;
+
+	for (uint32_t i = 0; i < tally->count && tally->bytes >= bytes_max; i++)
+		if (tally->owners[i].owner_hash == owner_hash)
+			return tally->owners[i].bytes >= bytes_max / tally->count;
+	return false;
+}
+
+static void find_output_needs(struct director *d)
+{
+	struct record_tally records = {0};
+	bool is_counted = false, any_lacks_records = false;
+
+	for (uint32_t i = 1; i < d->jobs.arrays.capacity; i++) {
+		const struct array_state *array = d->jobs.arrays.slots[i];
+
+		if (!array || !array->entry || !array->entry->flow)
+			continue;
+		const bool needs_room = unread_output_may_grow(d, array);
+
+		if (needs_room && !is_counted) {
+			records = count_needed_records(d, FILE_OUTPUT);
+			is_counted = true;
+		}
+		const bool lacks_records =
+			needs_room && fills_output_records(d, &records, array->owner_hash);
+
+		set_output_needs(d, array->entry->flow, needs_room, lacks_records);
+		any_lacks_records = any_lacks_records || lacks_records;
+	}
+	d->result_quota->lacks_output_records = any_lacks_records;
+	free(records.owners);
+}
+
 /* --- Waiting --- */
 
 /* A worker that has no room for the flow, if too few others are in service. Otherwise NULL. */
 static const struct worker_entry *find_blocking_worker(const struct director *d,
 						       const struct job_flow *flow)
 {
-	if (!(flow->job_class->required_capabilities & NEEDS_RESULT_ROOM) || !has_shortage(d))
+	if (!result_room_is_needed(flow) || !has_shortage(d))
 		return NULL;
 	const struct placement_requirements req = placement_flow_requirements(&d->workers, flow);
 	const uint32_t wanted = req.need.size.nodes > 0 ? req.need.size.nodes : 1;
@@ -275,6 +349,12 @@ bool result_quota_wait_reason(const struct director *d, const struct job_flow *f
 
 	if (shortage == SHORTAGE_RECORDS)
 		snprintf(out, REASON_TEXT_MAX, "%s; " REMEDY, result_shortage_text(shortage));
+	else if (shortage == SHORTAGE_OUTPUT_RECORDS)
+		snprintf(out, REASON_TEXT_MAX, "%s; " OUTPUT_REMEDY,
+			 result_shortage_text(shortage));
+	else if (shortage == SHORTAGE_OUTPUT)
+		snprintf(out, REASON_TEXT_MAX, "%s on %.36s; " OUTPUT_REMEDY,
+			 result_shortage_text(shortage), worker_entry_name(worker, name));
 	else if (result_room_find_full_quota(&d->workers.full_quotas, worker->id, flow)
 			 ->is_mostly_checkpoints)
 		snprintf(out, REASON_TEXT_MAX, "%s on %.36s; " CHECKPOINT_REMEDY,
@@ -290,20 +370,25 @@ bool result_quota_wait_reason(const struct director *d, const struct job_flow *f
 
 /* What the elements of unfinished arrays keep for their owners. */
 struct array_usage {
-	struct record_tally records;
+	struct record_tally records, output_records;
 	struct full_quotas full; /* those that their results alone would fill */
 };
 
 static void add_array(const struct director *d, const struct array_state *array,
-		      struct record_tally *records, struct result_usage *results)
+		      struct array_usage *usage, struct result_usage *results)
 {
 	for (uint32_t i = 0; i < RESULTS_ELEMENT_LISTS; i++) {
 		for (const struct job_entry *entry = job_list_first(results_element_list(array, i));
 		     entry; entry = job_list_next(entry)) {
-			if (!file_need(d, entry, FILE_RESULTS).for_owner)
-				continue;
-			add_record(records, entry);
-			result_usage_add_job(results, d, entry);
+			const bool has_results = file_need(d, entry, FILE_RESULTS).for_owner;
+			const bool has_output = file_need(d, entry, FILE_OUTPUT).for_owner;
+
+			if (has_results)
+				add_record(&usage->records, entry);
+			if (has_output)
+				add_record(&usage->output_records, entry);
+			if (has_results || has_output)
+				result_usage_add_job(results, d, entry);
 		}
 	}
 }
@@ -331,7 +416,7 @@ static struct array_usage count_unfinished(const struct director *d)
 		const struct array_state *array = d->jobs.arrays.slots[i];
 
 		if (array && array->entry && array->entry->flow && !awaits_gathering(d, array))
-			add_array(d, array, &usage.records, &results);
+			add_array(d, array, &usage, &results);
 	}
 	usage.full = list_full_quotas(d, &results);
 	result_usage_fini(&results);
@@ -361,7 +446,11 @@ static bool would_wait_forever(const struct director *d, const struct array_usag
 	const uint32_t wanted = req.need.size.nodes > 0 ? req.need.size.nodes : 1;
 	uint32_t usable = 0;
 
-	if (is_state_filled_by_arrays(d, &arrays->records, flow))
+	if (flow->lacks_output_records)
+		return fills_output_records(d, &arrays->output_records,
+					    flow->submitter->owner->key_hash);
+	if ((flow->job_class->required_capabilities & NEEDS_RESULT_ROOM) &&
+	    is_state_filled_by_arrays(d, &arrays->records, flow))
 		return true;
 	for (uint32_t i = 0; i < req.group->member_count && usable < wanted; i++) {
 		const struct worker_entry *worker = req.group->members[i].worker;
@@ -398,17 +487,24 @@ static bool holds_results(const struct director *d, const struct array_state *ar
 	return false;
 }
 
-static void fail_array(struct director *d, const struct array_state *array)
+static void fail_array(struct director *d, const struct array_state *array,
+		       enum result_shortage shortage)
 {
 	char reason[JOB_REASON_MAX];
 	struct job job;
 
 	if (txn_read_job(d, array->entry, &job) != OK)
 		return;
-	snprintf(reason, sizeof(reason),
-		 "its results fill the quota, which kept %" PRIu32
-		 " from starting; fetch or delete them, then `witan job retry`",
-		 array_state_count_remaining(array));
+	if (shortage == SHORTAGE_OUTPUT || shortage == SHORTAGE_OUTPUT_RECORDS)
+		snprintf(reason, sizeof(reason),
+			 "its unread output fills the quota, which kept %" PRIu32
+			 " from starting; `witan job fetch --results DIR`, then `witan job retry`",
+			 array_state_count_remaining(array));
+	else
+		snprintf(reason, sizeof(reason),
+			 "its results fill the quota, which kept %" PRIu32
+			 " from starting; fetch or delete them, then `witan job retry`",
+			 array_state_count_remaining(array));
 	job_fail(&job, reason, txn_stamp(d));
 	(void)txn_stage_job(d, array->entry, &job);
 }
@@ -421,18 +517,23 @@ static void fail_blocked_arrays(struct director *d)
 	for (uint32_t i = 1; i < d->jobs.arrays.capacity && txn_has_capacity(d); i++) {
 		const struct array_state *array = d->jobs.arrays.slots[i];
 
-		if (!is_idle(array) || !find_blocking_worker(d, array->entry->flow) ||
-		    !holds_results(d, array))
+		if (!is_idle(array))
+			continue;
+		const struct job_flow *flow = array->entry->flow;
+		const struct worker_entry *worker = find_blocking_worker(d, flow);
+
+		if (!worker || !(flow->needs_output_room || holds_results(d, array)))
 			continue;
 		if (!is_counted)
 			usage = count_unfinished(d);
 		is_counted = true;
-		if (!would_wait_forever(d, &usage, array->entry->flow))
+		if (!would_wait_forever(d, &usage, flow))
 			continue;
-		fail_array(d, array);
+		fail_array(d, array, result_room_check(&d->workers, worker, flow));
 		break; /* its owner can fetch it now, which may leave room for the others */
 	}
 	free(usage.records.owners);
+	free(usage.output_records.owners);
 	free(usage.full.items);
 }
 
@@ -459,6 +560,7 @@ void result_quota_turn(struct director *d, bool is_state_nearly_full)
 	state->checked_us = d->now_us;
 	find_full_records(d, is_state_nearly_full);
 	count_usage(d);
+	find_output_needs(d);
 	if (has_shortage(d) && d->now_us >= state->next_array_check_us) {
 		state->next_array_check_us = d->now_us + PAUSE_US;
 		fail_blocked_arrays(d);
@@ -475,6 +577,12 @@ bool result_quota_may_have_shortage(const struct director *d)
 	return has_shortage(d);
 }
 
+static void result_quota_start(struct director *d)
+{
+	count_usage(d);
+	find_output_needs(d);
+}
+
 static void result_quota_fini(struct director *d)
 {
 	result_usage_fini(&d->result_quota->usage);
@@ -483,5 +591,5 @@ static void result_quota_fini(struct director *d)
 const struct director_module result_quota_module = {
 	.state = MODULE_STATE(result_quota),
 	.close = result_quota_fini,
-	.start = count_usage,
+	.start = result_quota_start,
 };

@@ -1,7 +1,9 @@
 /* Bounds the needed results (file_need.h). A job that saves results waits while there is no room for
  * them (sched/director/placement/result_room.h). A merged download needs an array to have ended, so
  * one that would wait only for unfinished arrays fails instead, unless a client that gathers them
- * element by element has yet to catch up. */
+ * element by element has yet to catch up.
+ *
+ * Unread output has the same kind of quotas, apart from those. Only arrays that have some wait for them. */
 #pragma once
 
 #include "sched/director/control/module.h"
@@ -18,6 +20,9 @@ void result_quota_set_room(struct director *d, struct worker_entry *worker,
 /* Count the results of an attempt whose end is being recorded, before another job takes its place. */
 void result_quota_add_report(struct director *d, const struct job *job, struct id worker,
 			     const struct attempt_report *report);
+/* The same for an element's output that has become needed (unread_output.h). */
+void result_quota_add_output(struct director *d, const struct job *element, struct id worker,
+			     uint64_t bytes);
 /* Call after each commit of a job, and when the need for its files changes otherwise. */
 void result_quota_job_changed(struct director *d, const struct job_entry *entry);
 /* `is_state_nearly_full` lets the records of needed results count against their owners' quotas. */

@@ -280,6 +280,21 @@ static enum result_state check_archive(struct director *d, const struct worker_e
 	return next == RESULT_PROMISED ? check->state : next;
 }
 
+/* The record of a job with one step accounts only for the last attempt's output. */
+static enum result_state check_output(const struct director *d, const struct result_check *check)
+{
+	const struct job_entry *entry = job_index_find(&d->jobs, check->attempt.job);
+
+	if (!entry)
+		return RESULT_RELEASED;
+	if (!job_entry_is_committed(entry))
+		return check->state;
+	const bool is_replaced = !entry->has_steps && check->attempt.number < entry->attempt;
+
+	return !is_replaced && file_is_needed(d, entry, FILE_OUTPUT) ? check->state
+								     : RESULT_RELEASED;
+}
+
 static void send_states(struct director *d, const struct worker_entry *worker,
 			struct result_checks *states)
 {
@@ -291,7 +306,7 @@ static void send_states(struct director *d, const struct worker_entry *worker,
 static void log_if_expired(struct director *d, const struct result_check *check,
 			   enum result_state next)
 {
-	if (check->state != RESULT_PROMISED || next != RESULT_RELEASED)
+	if (check->is_output || check->state != RESULT_PROMISED || next != RESULT_RELEASED)
 		return;
 	const struct job_entry *entry = job_index_find(&d->jobs, check->attempt.job);
 
@@ -324,7 +339,10 @@ void result_retention_handle_checks(struct director *d, const struct event *even
 	for (uint32_t i = 0; i < checks.count; i++) {
 		const struct result_check *check = &checks.items[i];
 		struct result_check next = {.attempt = check->attempt,
-					    .state = check_archive(d, worker, check)};
+					    .state = check->is_output
+							     ? check_output(d, check)
+							     : check_archive(d, worker, check),
+					    .is_output = check->is_output};
 
 		log_if_expired(d, check, next.state);
 		if (next.state == RESULT_PROMISED && check->was_received)
@@ -405,7 +423,8 @@ void result_retention_notify(struct director *d, struct id job)
 		result_copies_sweep_soon(d);
 	if (!array) {
 		notify_job(d, entry);
-	} else if (results_element_count(array) > NOTIFIED_ELEMENTS_MAX) {
+	} else if (results_element_count(array) > NOTIFIED_ELEMENTS_MAX ||
+		   array->last_output_us > 0) {
 		notify_all_workers(d, entry->results_fate == RESULTS_DELETED ? CHECK_STORED
 									     : CHECK_PROMISED);
 	} else {
@@ -583,7 +602,8 @@ static void result_retention_fini(struct director *d)
 bool result_retention_needs_record(const struct director *d, const struct job_entry *entry)
 {
 	return file_need(d, entry, FILE_RESULTS).for_owner ||
-	       file_is_needed(d, entry, FILE_UNPACKED) || checkpoints_retain_job(d, entry);
+	       file_is_needed(d, entry, FILE_UNPACKED) || file_is_needed(d, entry, FILE_OUTPUT) ||
+	       checkpoints_retain_job(d, entry);
 }
 
 bool result_retention_uses_quota(const struct director *d, const struct job_entry *entry)

@@ -16,6 +16,9 @@
  * for every 16 KiB by default. */
 #define ATTEMPT_DISK_BYTES_MIN (8 * (UINT64_C(16) << 10))
 
+/* Output that takes this many times the free space is about to fill the disk. */
+#define OUTPUT_PER_FREE_SPACE 4u
+
 struct amount {
 	uint64_t bytes;
 	uint64_t attempts;
@@ -86,6 +89,15 @@ static enum usage_kind kind_of_results(const struct director *d, const struct jo
 	return USAGE_UNFETCHED;
 }
 
+/* A record's sizes include the output that its worker has dropped, which begins at spool_max. */
+static uint64_t stored_output_bytes(const struct director *d, struct id worker_id, uint32_t kib)
+{
+	const struct worker_entry *worker = worker_table_find(&d->workers, worker_id);
+	const uint64_t bytes = kib * UINT64_C(1024);
+
+	return worker && worker->spool_max > 0 ? min_u64(bytes, worker->spool_max) : bytes;
+}
+
 /* The worker keeps the attempt's output with it. */
 static void add_archive(struct result_usage *usage, const struct director *d,
 			const struct job_entry *entry, struct id worker)
@@ -96,7 +108,7 @@ static void add_archive(struct result_usage *usage, const struct director *d,
 
 	of_kind[kind].attempts++;
 	of_kind[kind].bytes += entry->results_kib * UINT64_C(1024);
-	of_kind[kind_of_output].bytes += entry->output_kib * UINT64_C(1024);
+	of_kind[kind_of_output].bytes += stored_output_bytes(d, worker, entry->output_kib);
 }
 
 static void add_results(struct result_usage *usage, const struct director *d,
@@ -123,6 +135,11 @@ void result_usage_add_job(struct result_usage *usage, const struct director *d,
 
 	if (entry->results_kib > 0 && file_is_needed(d, entry, FILE_RESULTS))
 		add_results(usage, d, entry);
+	if (entry->unread_kib > 0 && file_need(d, entry, FILE_OUTPUT).for_owner)
+		result_usage_add(usage, entry->worker_id, entry->owner_hash, USAGE_OUTPUT,
+				 stored_output_bytes(d, entry->worker_id, entry->unread_kib));
+	if (entry->has_unpacked && file_need(d, entry, FILE_UNPACKED).for_owner) /* size unknown */
+		result_usage_add(usage, entry->worker_id, entry->owner_hash, USAGE_OTHER, 0);
 	if (checkpoints_is_held(d, entry) && txn_read_job(d, entry, &job) == OK)
 		result_usage_add(usage, checkpoint_holder(&job), entry->owner_hash,
 				 USAGE_CHECKPOINT, job.checkpoint.blob.size);
@@ -130,12 +147,14 @@ void result_usage_add_job(struct result_usage *usage, const struct director *d,
 
 /* --- The quotas --- */
 
+enum applicant { FOR_RESULTS, FOR_DEPENDENT, FOR_OUTPUT };
+
 /* What counts against a new job on one worker. */
 struct quota_view {
 	const struct owner_usage *owners;
 	uint32_t owner_count;
 	uint64_t spool_max;
-	bool is_for_dependent;
+	enum applicant applicant;
 	bool is_disk_short;
 	struct amount total;
 	uint32_t holder_count; /* the owners who have some of the total's bytes */
@@ -149,6 +168,8 @@ static bool is_disk_short(const struct quota_view *view, uint64_t free_bytes)
 		for (enum usage_kind kind = USAGE_OTHER; kind < USAGE_KIND_COUNT; kind++) {
 			const struct amount amount = view->owners[i].of_kind[kind];
 
+			if (kind == USAGE_OUTPUT && view->applicant != FOR_OUTPUT)
+				continue;
 			bytes += max_u64(amount.bytes, amount.attempts * ATTEMPT_DISK_BYTES_MIN);
 		}
 	}
@@ -160,7 +181,9 @@ static struct amount counted(const struct quota_view *view, const struct owner_u
 	struct amount sum = {0};
 
 	for (enum usage_kind kind = 0; kind < USAGE_KIND_COUNT; kind++) {
-		if (kind == USAGE_INPUT && view->is_for_dependent)
+		if (kind == USAGE_INPUT && view->applicant == FOR_DEPENDENT)
+			continue;
+		if ((kind == USAGE_OUTPUT) != (view->applicant == FOR_OUTPUT))
 			continue;
 		if (kind == USAGE_UNFETCHED || view->is_disk_short)
 			sum.bytes += owner->of_kind[kind].bytes;
@@ -170,12 +193,12 @@ static struct amount counted(const struct quota_view *view, const struct owner_u
 }
 
 static struct quota_view view_worker(const struct result_usage *usage,
-				     const struct worker_entry *worker, bool is_for_dependent)
+				     const struct worker_entry *worker, enum applicant applicant)
 {
 	const uint32_t first = position(usage, worker->id, 0);
 	struct quota_view view = {.owners = usage->items + first,
 				  .spool_max = worker->spool_max,
-				  .is_for_dependent = is_for_dependent};
+				  .applicant = applicant};
 
 	while (first + view.owner_count < usage->count &&
 	       id_equal(view.owners[view.owner_count].worker, worker->id))
@@ -220,8 +243,10 @@ void result_usage_list_full(const struct result_usage *usage, const struct worke
 {
 	if (usage->count == 0 || worker->admits_all_results)
 		return;
-	const struct quota_view view = view_worker(usage, worker, false);
-	const struct quota_view without_inputs = view_worker(usage, worker, true);
+	const struct quota_view view = view_worker(usage, worker, FOR_RESULTS);
+	const struct quota_view without_inputs = view_worker(usage, worker, FOR_DEPENDENT);
+	const struct quota_view output = view_worker(usage, worker, FOR_OUTPUT);
+	const uint64_t free_bytes = worker->spool_free_bytes; /* 0 if unknown */
 
 	for (uint32_t i = 0; i < view.owner_count; i++) {
 		const struct owner_usage *owner = &view.owners[i];
@@ -230,9 +255,13 @@ void result_usage_list_full(const struct result_usage *usage, const struct worke
 			.owner_hash = owner->owner_hash,
 			.shortage = shortage_of(&view, owner),
 			.admits_dependents = shortage_of(&without_inputs, owner) == SHORTAGE_NONE,
-			.is_mostly_checkpoints = is_mostly_checkpoints(&view, owner)};
+			.is_mostly_checkpoints = is_mostly_checkpoints(&view, owner),
+			.is_output_full = shortage_of(&output, owner) != SHORTAGE_NONE,
+			.output_fills_disk =
+				free_bytes > 0 &&
+				output.total.bytes / OUTPUT_PER_FREE_SPACE > free_bytes};
 
-		if (full.shortage == SHORTAGE_NONE)
+		if (full.shortage == SHORTAGE_NONE && !full.is_output_full)
 			continue;
 		GROW(out->items, out->capacity, out->count + 1, 8);
 		out->items[out->count++] = full;

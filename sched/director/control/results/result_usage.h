@@ -20,6 +20,8 @@ enum usage_kind {
 	USAGE_OTHER,
 	USAGE_CHECKPOINT,
 	USAGE_INPUT, /* and never against a dependent, because only dependents can free it */
+	/* It has a quota of its own, so that it keeps no job with results from running. */
+	USAGE_OUTPUT,
 	USAGE_KIND_COUNT,
 };
 

@@ -19,6 +19,7 @@
 #include "sched/director/control/results/result_copies.h"
 #include "sched/director/control/results/result_quota.h"
 #include "sched/director/control/results/result_retention.h"
+#include "sched/director/control/results/unread_output.h"
 #include "sched/director/control/role/schema_upgrade.h"
 #include "sched/director/control/workers/failing_workers.h"
 #include "sched/director/control/workers/preassign.h"
@@ -71,13 +72,15 @@ static bool is_cancelled(const struct director *d, struct id job)
 static void acknowledge(struct director *d, const struct peer *peer, struct attempt attempt,
 			bool release_workdir)
 {
+	const struct job_entry *entry = job_index_find(&d->jobs, attempt.job);
 	struct report_ack ack = {.fence = d->fence,
 				 .attempt = attempt,
 				 .release_workdir = release_workdir,
 				 .keep_checkpoint = checkpoints_is_to_keep(d, attempt),
 				 .is_job_cancelled = attempt.step == STEP_OF_QUESTION &&
 						     is_cancelled(d, attempt.job),
-				 .may_need_checkpoint = checkpoints_may_be_evicted(d, attempt)};
+				 .may_need_checkpoint = checkpoints_may_be_evicted(d, attempt),
+				 .keep_output = entry && file_is_needed(d, entry, FILE_OUTPUT)};
 
 	outbox_frame(d->outbox, peer, PURPOSE_RPC, FRAME_REPORT_ACK, 0,
 		     ENCODE_BODY(d, report_ack_encode, &ack));
@@ -99,6 +102,15 @@ static bool read_gang(const struct director *d, const struct job_entry *entry, s
 	       job_spec_is_gang(&out->spec);
 }
 
+static void record_output(struct director *d, struct job *job, struct id worker,
+			  const struct attempt_report *report)
+{
+	const uint64_t bytes = unread_output_record_report(d, job, worker, report);
+
+	if (bytes > 0)
+		result_quota_add_output(d, job, worker, bytes);
+}
+
 static void record_task_results(struct director *d, struct job_entry *root, struct job *job,
 				const struct attempt_report *reports, const struct peer *peers,
 				uint32_t count)
@@ -106,6 +118,7 @@ static void record_task_results(struct director *d, struct job_entry *root, stru
 	for (uint32_t i = 0; i < count; i++) {
 		result_retention_record_report(job, &reports[i]);
 		result_quota_add_report(d, job, peers[i].id, &reports[i]);
+		record_output(d, job, peers[i].id, &reports[i]);
 	}
 	struct pending_batch *batch = gangs_record_results(d, root, job, reports, count);
 
@@ -141,6 +154,7 @@ static void record_result(struct director *d, struct job_entry *entry,
 	job.failed_trial = failing_workers_observe(d, entry, &job, report);
 	result_retention_record_report(&job, report);
 	result_quota_add_report(d, &job, peer->id, report);
+	record_output(d, &job, peer->id, report);
 	retry_waits_observe_end(entry, may_seek_room(&job, report));
 	if (may_seek_room(&job, report) && failing_workers_add_refuser(d, entry, &job)) {
 		job_requeue(&job, report->reason);

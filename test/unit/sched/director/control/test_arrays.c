@@ -1,4 +1,5 @@
 /* Arrays: one record, and elements that come to be when they begin. */
+#include "sched/api/files.h"
 #include "sched/job/spec/dependency.h"
 #include "test/unit/sched/director_talk.h"
 
@@ -140,6 +141,13 @@ static void every_element_runs_once_and_then_the_array_is_done(void **state)
 	assert_int_equal(run_out(w, array, 0, 0), 100);
 	assert_int_equal(w->orders, 100);
 	assert_int_equal(look(w, array).state, JOB_DONE);
+	assert_int_equal(records(w), 101); /* they have printed, and nobody has read that */
+	struct array_reader_request finish = {0};
+	struct buffer body = BUFFER_INIT(FILE_MESSAGE_MAX);
+
+	id_format(array, finish.prefix);
+	(void)ask(w, RPC_ARRAY_READER, 1000, array_reader_request_encode(&finish, &body), &body);
+	world_pump(w);
 	assert_int_equal(records(w), 21);
 	world_close(w);
 }

@@ -27,6 +27,7 @@ static struct world *open_world(struct director_config config)
 	director_close(w->director[1]);
 	w->director[1] = director_open(&config, w->kv);
 	w->level = SCHEMA_LATEST;
+	w->silent = true;
 	world_lead(w, 1);
 	world_connect(w, 0);
 	return w;

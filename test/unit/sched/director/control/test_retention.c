@@ -114,6 +114,7 @@ static void successes_do_not_evict_the_elements_of_a_kept_array(void **state)
 	struct world *w = open_with((struct director_config){.history_keep_s = 600});
 
 	(void)state;
+	w->silent = true;
 	world_connect(w, 0);
 	run_array(w, (struct job_spec){.keep = true}, 2 * HISTORY, 0);
 	world_lead(w, 1); /* loads some elements before their array */

@@ -1,0 +1,36 @@
+/* What an array prints is needed (file_need.h) until `witan run` has printed it, `--results` has stored it,
+ * or its owner deletes it. Otherwise it has a term (output_terms.h).
+ *
+ * That concerns an element that ends while no client takes the array's output, and whose record cannot
+ * hold all that it printed. Output beside an archive stays with that instead.
+ *
+ * Smaller output needs no file. The history keeps those elements as if the array had `keep`, but they make
+ * no array wait, so that ends once the state is half full. */
+#pragma once
+
+#include "sched/director/model/job_index.h"
+#include "sched/job/job.h"
+
+#define UNREAD_LISTED_MAX 10u
+
+struct director;
+
+/* Decide whether the output of an attempt that has ended is needed, and add that to `job`. Returns the
+ * bytes that are. */
+uint64_t unread_output_record_report(const struct director *d, struct job *job, struct id worker,
+				     const struct attempt_report *report);
+/* Stage the array's record, with the end of the need for its output. */
+struct pending_batch *unread_output_stage_release(struct director *d, struct job_entry *entry,
+						  struct job *array);
+
+/* Whether the array has needed output, and its further elements would add to that. */
+bool unread_output_may_grow(const struct director *d, const struct array_state *array);
+
+/* Whether the array's record outlasts the history's limit on jobs, for small output. As many again may,
+ * because several of the director's searches visit all arrays. */
+bool unread_output_keeps_record(const struct director *d, const struct array_state *array);
+/* If the state is half full, give up the small output of the array with the most elements. */
+void unread_output_make_room(struct director *d);
+/* The arrays with unread output that only this worker has. Returns their number. */
+uint32_t unread_output_list(const struct director *d, struct id worker,
+			    struct id out[UNREAD_LISTED_MAX]);

@@ -1,0 +1,65 @@
+/* Needed output is in the spool's table, in its own queue, or beside a promised archive. */
+#include "sched/worker/needed_output.h"
+
+void needed_output_keep(struct spool *s, struct spool_entry *entry)
+{
+	if (entry->out_size + entry->err_size == 0)
+		return;
+	entry->is_output_needed = true;
+	s->results_changed = true;
+}
+
+void needed_output_release(struct spool *s, struct attempt attempt)
+{
+	struct spool_entry *entry = spool_find(s, attempt);
+
+	if (entry) {
+		entry->is_output_needed = false;
+		return;
+	}
+	const struct retained_output *found = retained_outputs_find(&s->evictable.needed, attempt);
+
+	if (found) {
+		struct retained_output output = evictable_outputs_take(&s->evictable, found);
+
+		output.is_needed = false;
+		evictable_outputs_add(&s->evictable, (enum output_class)output.output_class,
+				      &output);
+		return;
+	}
+	found = retained_outputs_find(&s->promised, attempt);
+	if (found)
+		s->promised.items[found - s->promised.items].is_needed = false;
+}
+
+static bool next_in_queue(const struct retained_outputs *queue, uint32_t *index,
+			  struct needed_cursor *cursor)
+{
+	while (*index < retained_outputs_count(queue)) {
+		const struct retained_output *output = retained_outputs_at(queue, (*index)++);
+
+		if (!output->is_needed)
+			continue;
+		cursor->attempt = output->attempt;
+		cursor->ended_wall_us = output->ended_wall_us;
+		return true;
+	}
+	return false;
+}
+
+bool needed_output_next(const struct spool *s, struct needed_cursor *cursor)
+{
+	if (next_in_queue(&s->evictable.needed, &cursor->queue_index, cursor) ||
+	    next_in_queue(&s->promised, &cursor->promised_index, cursor))
+		return true;
+	while (cursor->table_index < s->count) {
+		const struct spool_entry *entry = s->entries[cursor->table_index++];
+
+		if (!entry->is_output_needed)
+			continue;
+		cursor->attempt = entry->attempt;
+		cursor->ended_wall_us = entry->ended_wall_us;
+		return true;
+	}
+	return false;
+}
