@@ -74,6 +74,7 @@ LIMITS = {
         "Successful elements with `--keep` or `--download`": "JOBS_MAX",
         "Idempotency keys": "USER_KEY_TTL_S, IDEMPOTENCY_KEYS_MAX, GENERATED_KEY_TTL_S",
         "The end of each output stream": "OUTPUT_TAIL_MAX",
+        "Directories of jobs that missed a path": "CACHED_DIRECTORIES_MAX, ARRAY_DIRECTORIES_MAX",
         "Output, on each worker":
             "TERM_S, RETAINED_OUTPUTS_MAX, LARGE_OUTPUTS_MAX, OUTPUT_TAIL_MAX, DISK_LOW_BYTES, SPOOL_FINISHED_MAX",
         "Quota for result files, on each worker":
