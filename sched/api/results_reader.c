@@ -184,6 +184,12 @@ static enum err accept_block(struct results_reader *reader, struct bytes block,
 static enum err check_block(struct results_reader *reader, struct bytes block,
 			    struct bytes *entries)
 {
+	/* Nothing can check a worker's archive without a footer, but a scheduler hashes its copy. */
+	if (reader->offset == 0 && reader->lacks_footer && results_reader_switch_to_copy(reader)) {
+		reader->lacks_footer = false;
+		reader->checksum_count = 0;
+		return OK;
+	}
 	return is_intact(reader, block) ? accept_block(reader, block, entries)
 					: handle_damage(reader);
 }
