@@ -187,7 +187,8 @@ static bool write_results(struct submitted_files *files, struct earlier_results 
 					 .earlier = earlier,
 					 .link_copies = files->link_copies,
 					 .required = required,
-					 .is_confined = files->image->reference != NULL,
+					 .is_confined =
+						 files->image->reference || files->plan->source,
 					 .evidence = files->evidence,
 					 .has_unfinished_files = gaps->is_incomplete,
 					 .notes_gaps = !supervisor_status_is_attached()};

@@ -32,7 +32,8 @@ struct result_sources {
 	struct earlier_results earlier;
 	enum link_copies link_copies;
 	struct bytes required; /* the patterns that are not optional */
-	/* The command saw other files outside the job's directory, as in a container. */
+	/* Nothing outside the job's directory may be read: the command saw other files there, as in a
+	 * container, or a packing job runs on a worker that may be closed to its owner. */
 	bool is_confined;
 	struct write_evidence evidence;
 	bool has_unfinished_files; /* a writer was killed, or is still running */
