@@ -81,8 +81,12 @@ static int run_fetch(struct command_context *ctx)
 {
 	const char *directory = option_value(ctx->line, "--to");
 	const char *job = ctx->line->arguments[0];
+	const char *step = option_value(ctx->line, "--step");
 	const bool gathers = option_is_set(ctx->line, "--results");
 
+	if (step && ctx->line->argument_count == 1)
+		return fail(EXIT_USAGE,
+			    "--step needs a PATH; `.` gets all of the step's directory");
 	if (directory && gathers)
 		return fail(EXIT_USAGE, "--to merges the elements' files and --results keeps them "
 					"apart; choose one");
@@ -106,7 +110,7 @@ static int run_fetch(struct command_context *ctx)
 		return code;
 	if (gathers)
 		return gather_results(ctx->line, ctx->client, job, (struct gather_options){0});
-	return fetch_job_files(ctx->client, job, buffer_bytes(&patterns),
+	return fetch_job_files(ctx->client, job, step ? step : "", buffer_bytes(&patterns),
 			       directory ? directory : ".");
 }
 
@@ -137,6 +141,10 @@ static const struct command_option fetch_options[] = {
 	 .value = "DIRECTORY",
 	 .help = "Where to put the files (default: the current directory)",
 	 .kind = VALUE_FILE},
+	{.name = "--step",
+	 .value = "STEP",
+	 .help = "Take each PATH from the directory of this step or task, by name or number",
+	 .max_len = NAME_MAX_LEN},
 	RESULTS_OPTION,
 	RESULTS_BY_OPTION,
 	{0},

@@ -127,7 +127,8 @@ CODEC(results_page,
 CODEC(job_pack_request,
       FIELD_STR(prefix),
       FIELD_STR(key),
-      FIELD_TEXT(download, DOWNLOAD_TEXT_MAX));
+      FIELD_TEXT(download, DOWNLOAD_TEXT_MAX),
+      FIELDS_IF_SET(FIELD_STR(step)));
 
 CODEC(array_reader_request,
       FIELD_STR(prefix),

@@ -171,6 +171,8 @@ struct job_pack_request {
 	char prefix[JOB_REF_LEN + 1];
 	char key[JOB_KEY_MAX + 1]; /* the idempotency key of the packing job */
 	struct bytes download;     /* as in struct job_files; empty for the job's own patterns */
+	char step[NAME_MAX_LEN +
+		  1]; /* the name or number of the one whose directory it is, or empty */
 };
 
 MUST_USE enum err job_pack_request_encode(const struct job_pack_request *request,

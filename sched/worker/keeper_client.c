@@ -617,6 +617,8 @@ static void handle_exited(struct worker *w, const struct keeper_message *message
 	if (entry->label.owner[0] == '\0')
 		entry->label = message->exited.label;
 	spool_entry_set_unpacked(entry, w->name, message->exited.unpacked_directory);
+	if (entry->unpacked_directory.len > 0)
+		workdir_table_mark_unpacked(&w->workdirs, entry->attempt.job);
 	entry->started_wall_us = message->exited.started_wall_us;
 	entry->ended_wall_us = message->exited.ended_wall_us;
 	entry->out_size = message->exited.out_size;

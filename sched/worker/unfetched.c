@@ -206,6 +206,15 @@ struct id promised_find_unpacked(const struct spool *s)
 	return id_none;
 }
 
+bool promised_has_shared_unpacked(const struct spool *s, struct id job)
+{
+	for (struct promised_cursor held = {0}; promised_next(s, &held);)
+		if (held.results->end == RESULTS_UNPACKED && held.results->shared &&
+		    id_equal(held.attempt.job, job))
+			return true;
+	return false;
+}
+
 void promised_add_checkpoint(struct spool *s, struct spool_entry *entry, struct outbox *outbox)
 {
 	if (stored_result_is_promised(&entry->results))

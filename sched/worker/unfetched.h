@@ -18,6 +18,8 @@ void promised_add(struct spool *s, struct spool_entry *entry, struct bytes heade
 void promised_add_unpacked(struct spool *s, struct spool_entry *entry);
 /* One of the jobs that have such files, or id_none. */
 struct id promised_find_unpacked(const struct spool *s);
+/* Whether the job has such files in a workdir that its steps share. */
+bool promised_has_shared_unpacked(const struct spool *s, struct id job);
 /* Promise the attempt's directory, for a checkpoint that the director could not store. */
 void promised_add_checkpoint(struct spool *s, struct spool_entry *entry, struct outbox *outbox);
 /* Apply the `use` of a request for which `len` bytes were sent. */

@@ -41,6 +41,13 @@ void workdir_table_remove(struct workdir_table *table, struct workdir *workdir)
 	*workdir = table->items[--table->count];
 }
 
+void workdir_table_mark_unpacked(struct workdir_table *table, struct id job)
+{
+	for (uint32_t i = 0; i < table->count; i++)
+		if (id_equal(table->items[i].job, job))
+			table->items[i].has_unpacked = true;
+}
+
 struct workdir *workdir_table_find_excess(const struct workdir_table *table)
 {
 	struct workdir *oldest = NULL;
@@ -49,7 +56,7 @@ struct workdir *workdir_table_find_excess(const struct workdir_table *table)
 	if (table->count <= IDLE_WORKDIRS_MAX)
 		return NULL;
 	for (uint32_t i = 0; i < table->count; i++) {
-		if (table->items[i].idle_since_us == 0)
+		if (table->items[i].idle_since_us == 0 || table->items[i].has_unpacked)
 			continue;
 		idle++;
 		if (!oldest || table->items[i].idle_since_us < oldest->idle_since_us)

@@ -4,7 +4,7 @@
  * Cleanup does not rely on a message from the director, which could be lost. The worker asks about
  * each idle workdir at startup and every minute, and removes those that the director no longer
  * needs. Beyond IDLE_WORKDIRS_MAX, the longest idle one is removed without asking; its job must
- * then start over. */
+ * then start over. Neither happens while it has needed files that could not be packed. */
 #pragma once
 
 #include <stdint.h>
@@ -16,6 +16,7 @@ struct workdir {
 	uint32_t run;
 	uint64_t next_report_us;
 	uint64_t idle_since_us; /* 0: in use */
+	bool has_unpacked;      /* checked again whenever the director answers */
 };
 
 struct workdir_table {
@@ -28,7 +29,10 @@ struct workdir *workdir_table_find(const struct workdir_table *table, struct id 
 /* Return the existing entry or add one. Adding and removing invalidate entry pointers. */
 struct workdir *workdir_table_add(struct workdir_table *table, struct id job, uint32_t run);
 void workdir_table_remove(struct workdir_table *table, struct workdir *workdir);
-/* The longest idle workdir if more than IDLE_WORKDIRS_MAX are idle, else NULL. */
+/* A step of the job has ended, and its files could not be packed. */
+void workdir_table_mark_unpacked(struct workdir_table *table, struct id job);
+/* The longest idle workdir if more than IDLE_WORKDIRS_MAX are idle, else NULL. Those with unpacked
+ * files do not count. */
 struct workdir *workdir_table_find_excess(const struct workdir_table *table);
 
 /* "spool/JOB.RUN" */

@@ -128,11 +128,16 @@ void workdirs_handle_report_ack(struct worker *w, const struct report_ack *ack,
 				struct outbox *outbox)
 {
 	handle_ack_for_cache(w, ack, outbox);
-	for (uint32_t i = w->workdirs.count; ack->release_workdir && i-- > 0;) {
+	for (uint32_t i = w->workdirs.count; i-- > 0;) {
 		struct workdir *workdir = &w->workdirs.items[i];
 
-		if (id_equal(workdir->job, ack->attempt.job) &&
-		    workdir->run <= ack->attempt.number && !is_used(w, workdir))
+		if (!id_equal(workdir->job, ack->attempt.job) || is_used(w, workdir))
+			continue;
+		if (workdir->has_unpacked)
+			workdir->has_unpacked =
+				promised_has_shared_unpacked(&w->spool, workdir->job);
+		if (ack->release_workdir && workdir->run <= ack->attempt.number &&
+		    !workdir->has_unpacked)
 			remove_workdir(w, workdir, outbox);
 	}
 }
@@ -194,7 +199,10 @@ static void load_workdir(void *context, const char *name)
 	if (workdir_parse_name(name, &job, &run) != OK)
 		return;
 	/* Load it as idle, so that it is reported as soon as the worker attaches. */
-	workdir_table_add(&w->workdirs, job, run)->idle_since_us = 1;
+	struct workdir *workdir = workdir_table_add(&w->workdirs, job, run);
+
+	workdir->idle_since_us = 1;
+	workdir->has_unpacked = promised_has_shared_unpacked(&w->spool, job);
 }
 
 enum err workdirs_load(struct worker *w, const struct disk_reader *disk)

@@ -11,14 +11,15 @@
 #include "cli/job/submit/idempotency_key.h"
 #include "cli/job/submit/submission.h"
 
-static int submit_packing_job(struct client *c, const char *job, struct bytes patterns,
-			      struct id *out)
+static int submit_packing_job(struct client *c, const char *job, const char *step,
+			      struct bytes patterns, struct id *out)
 {
 	struct job_pack_request request = {.download = patterns};
 	struct submit_response response;
 	struct bytes body = {0};
 
 	snprintf(request.prefix, sizeof(request.prefix), "%s", job);
+	snprintf(request.step, sizeof(request.step), "%s", step);
 	idempotency_key_random(request.key);
 	idempotency_key_drop_time(request.key, NULL); /* so this machine's clock does not matter */
 	const int code =
@@ -64,12 +65,12 @@ static int await_packing_job(struct client *c, struct id job, struct follow_resu
 	return code;
 }
 
-static int fetch_from_directory(struct client *c, const char *job, struct bytes patterns,
-				const char *destination)
+static int fetch_from_directory(struct client *c, const char *job, const char *step,
+				struct bytes patterns, const char *destination)
 {
 	struct follow_result result;
 	struct id packing_job = id_none;
-	int code = submit_packing_job(c, job, patterns, &packing_job);
+	int code = submit_packing_job(c, job, step, patterns, &packing_job);
 
 	if (code == EXIT_OK)
 		code = await_packing_job(c, packing_job, &result);
@@ -88,18 +89,18 @@ static int fetch_from_directory(struct client *c, const char *job, struct bytes 
 		    id_text(packing_job).s, result.failure.s);
 }
 
-int fetch_job_files(struct client *c, const char *job, struct bytes patterns,
+int fetch_job_files(struct client *c, const char *job, const char *step, struct bytes patterns,
 		    const char *destination)
 {
 	bool is_unpacked = false;
 
 	if (patterns.len > 0)
-		return fetch_from_directory(c, job, patterns, destination);
+		return fetch_from_directory(c, job, step, patterns, destination);
 	int code = download_unless_unpacked(c, job, destination, &is_unpacked);
 
 	if (!is_unpacked)
 		return code;
-	code = fetch_from_directory(c, job, patterns, destination);
+	code = fetch_from_directory(c, job, step, patterns, destination);
 	if (code == EXIT_OK)
 		fail(EXIT_OK,
 		     "the job's directory stays on its worker; `witan job delete-results %s` "

@@ -3,12 +3,14 @@
  * It submits a packing job: an ordinary job of the same owner, on the worker that has the directory,
  * whose supervisor packs the paths from there and runs no command. It passes the checks of a submission,
  * so it can read nothing that the owner's other jobs cannot. The files themselves may have made that worker
- * unhealthy, so it is placed like an admin's exec. That is safe because it runs no code of its owner's,
- * and takes no sessions. */
+ * unhealthy, so it is placed like an admin's exec. So it also passes `node disable`, maintenance windows
+ * and a failing prolog. That is safe because it runs no code of its owner's, takes no sessions or signals,
+ * and reads nothing outside the directory. */
 #include <stdio.h>
 #include <string.h>
 
 #include "core/base/must.h"
+#include "core/base/text.h"
 #include "sched/director/control/access/authorize.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/job_lookup.h"
@@ -81,8 +83,42 @@ static void build_spec(const struct job *job, struct bytes download,
 	copy_image(&job->spec.exec_options.image, &spec->exec_options.image);
 }
 
+/* By name, or else by its number from 1. */
+static bool find_step(const struct job *job, const char *text, uint32_t *step)
+{
+	const uint32_t count = job_spec_step_count(&job->spec);
+	char label[STEP_LABEL_MAX];
+	uint32_t number;
+
+	for (*step = 0; *step < count; ++*step)
+		if (strcmp(job_step_label(job, *step, label), text) == 0)
+			return true;
+	if (text_to_u32(text, &number) != OK || number == 0 || number > count)
+		return false;
+	*step = number - 1;
+	return true;
+}
+
+/* Returns NULL, or why the request does not name one of the job's directories. */
+static const char *choose_directory(const struct director *d, const struct job *job,
+				    const char *step_name, struct result_source *source)
+{
+	uint32_t step;
+
+	if (step_name[0] == '\0')
+		return job_directories_are_several(d, job)
+			       ? "several steps have left files that could not be packed; fetch "
+				 "those of each with --step, by its name or number"
+			       : NULL;
+	if (!find_step(job, step_name, &step))
+		return "the job has no such step; `witan job show` lists its steps";
+	if (!job_directories_find_step(d, job, step, source) || id_is_none(source->worker))
+		return "that step has left no directory";
+	return NULL;
+}
+
 /* Returns NULL, or why there is no directory to pack. */
-static const char *find_source(const struct director *d, const struct job *job,
+static const char *find_source(const struct director *d, const struct job *job, const char *step,
 			       struct result_source *source)
 {
 	if (job_is_array(job))
@@ -91,6 +127,10 @@ static const char *find_source(const struct director *d, const struct job *job,
 		return "the job has not ended; `witan job wait` waits for it";
 	if (job_directories_find(d, job, source) == DIRECTORY_NONE || id_is_none(source->worker))
 		return ERROR_NO_DIRECTORY;
+	const char *problem = choose_directory(d, job, step, source);
+
+	if (problem)
+		return problem;
 	if (worker_table_is_removed(&d->workers, source->worker))
 		return "the job's directory was on a worker that has been removed";
 	const struct worker_entry *worker = worker_table_find(&d->workers, source->worker);
@@ -136,7 +176,7 @@ void rpc_handle_job_pack(struct director *d, const struct rpc_request *request,
 	    !authorize_own_job(d, &view.job, reply))
 		return;
 	const struct owner owner = OWNER_OF(d->map, &view.job);
-	const char *conflict = find_source(d, &view.job, &source);
+	const char *conflict = find_source(d, &view.job, args.step, &source);
 	const struct submit_origin origin = {
 		.author_uid = request->uid,
 		.digest = idempotency_digest(request->arguments, request->uid),

@@ -14,6 +14,7 @@
 #include "sched/director/control/jobs/job_numbers.h"
 #include "sched/director/control/queue/wait_reason.h"
 #include "sched/director/control/results/file_need.h"
+#include "sched/director/control/results/job_directories.h"
 #include "sched/director/control/results/replication.h"
 #include "sched/director/control/results/result_retention.h"
 #include "sched/director/control/results/result_terms.h"
@@ -55,10 +56,12 @@ struct job_row {
 
 static struct listing_cell results_cell(struct buffer *scratch, const struct job_row *row)
 {
-	char text[RESULTS_TEXT_MAX];
+	char storage[RESULTS_TEXT_MAX], text[RESULTS_TEXT_MAX];
 
-	return cell_optional_text(scratch,
-				  result_retention_describe(row->d, row->entry, row->job, text));
+	snprintf(text, sizeof(text), "%s",
+		 result_retention_describe(row->d, row->entry, row->job, storage));
+	job_directories_describe(row->d, row->job, text, sizeof(text));
+	return cell_optional_text(scratch, text);
 }
 
 static struct listing_cell results_until_cell(const struct job_row *row)

@@ -45,6 +45,11 @@ const char *child_keep_unpacked_files(struct children *c, const struct child *ch
 			janitor_watch_results(&c->janitor, child->attempt);
 		return path[0] ? path : NULL;
 	}
+	if (child->shares_workdir) { /* the agent keeps it under its name */
+		snprintf(path, sizeof(c->unpacked_directory), "%s%s", child->packer->directory,
+			 child->isolated ? "/work" : "");
+		return path;
+	}
 	if (!child->has_private_workdir || !job_dirs_keep_workdir(child->packer->directory, path))
 		return NULL;
 	if (child->isolated)
@@ -57,7 +62,7 @@ bool child_cache_workdir(struct children *c, const struct child *child)
 {
 	char marker[PATH_MAX];
 
-	if (!child_keep_unpacked_files(c, child))
+	if (child->shares_workdir || !child_keep_unpacked_files(c, child))
 		return false;
 	if (child->packer->launch_order.len == 0)
 		return true;

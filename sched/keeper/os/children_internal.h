@@ -272,7 +272,7 @@ static inline bool children_is_survey(const struct children *c, pid_t pid)
 
 /* For a job with download paths, before its spawn. */
 void child_prepare_packer(struct child *child, const struct spawn_request *spawn);
-/* Returns where they stay, until the next call; or NULL if its directory is not private. */
+/* Returns where they stay, until the next call; or NULL if the directory is not witan's. */
 const char *child_keep_unpacked_files(struct children *c, const struct child *child);
 /* The same for a workdir that stays as cache. Returns false if it does not. */
 bool child_cache_workdir(struct children *c, const struct child *child);

@@ -413,8 +413,10 @@ struct launcher_reply job_start(struct job_starter *s, const struct launcher_req
 		execute(s, &launch, request, &reply);
 	}
 	if (reply.type == LAUNCHER_STARTED && request->may_pack &&
-	    launch.assignment.options.files.download.len > 0)
+	    launch.assignment.options.files.download.len > 0) {
 		remember_packable(s, request->order, now_s);
+		s->packable.shares_workdir = launch.assignment.run != 0;
+	}
 	/* Sessions need only the container, whose other users can lock the account out of its workdir. */
 	if (has_range)
 		strcpy(s->plan->directory, "/");
@@ -440,8 +442,11 @@ void job_keep_unsaved_files(struct job_starter *s, struct launcher_reply *exit)
 
 	exit->awaits_packer = packing == PACKING_DUE;
 	unwatch_status(job);
-	if ((is_unsaved || is_cache) &&
-	    workdirs_keep_private(&s->workdirs, s->attempt, is_cache, job->directory))
+	bool stays = is_unsaved && job->shares_workdir;
+
+	if (!job->shares_workdir && (is_unsaved || is_cache))
+		stays = workdirs_keep_private(&s->workdirs, s->attempt, is_cache, job->directory);
+	if (stays)
 		snprintf(exit->directory, sizeof(exit->directory), "%s", job->directory);
 	else if (job->is_packer)
 		workdirs_discard_kept(&s->workdirs, s->attempt);

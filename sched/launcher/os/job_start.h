@@ -15,6 +15,7 @@ struct packable_job {
 	struct status_reader status;
 	int mark_fd; /* UPGRADE_FROM(0.6.0): its standard output, or -1; see sched/os/end_mark.h */
 	bool is_packer;
+	bool shares_workdir;
 	char directory[KEEPER_TEXT_MAX];
 };
 

@@ -1,6 +1,7 @@
 /* Decides which directories are cached, and finds a job's. */
 #include "sched/director/control/results/job_directories.h"
 
+#include "core/base/text.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/results/file_need.h"
 #include "sched/director/control/role/schema_upgrade.h"
@@ -28,10 +29,56 @@ bool job_directories_may_keep(const struct director *d, const struct job *job)
 	return !job_spec_is_exec(&job->spec) && !has_many_failed_siblings(d, job);
 }
 
+static struct result_source shared_workdir(const struct job *job)
+{
+	return (struct result_source){
+		.attempt = {job->id, STEP_OF_SHARED_WORKDIR, job->workdir_attempt},
+		.worker = job->workdir_worker};
+}
+
+static bool has_run_in_shared_workdir(const struct job *job, uint32_t step)
+{
+	const struct step_result result = step_results_at(job->step_results, step);
+
+	return job->spec.directory[0] == '\0' && job->workdir_attempt != 0 &&
+	       result.attempt >= job->workdir_attempt &&
+	       id_equal(result.worker, job->workdir_worker);
+}
+
+static bool has_unpacked_in_shared_workdir(const struct job *job)
+{
+	for (uint32_t i = 0; i < job_spec_step_count(&job->spec); i++)
+		if (unpacked_files_include(&job->results.unpacked, i) &&
+		    has_run_in_shared_workdir(job, i))
+			return true;
+	return false;
+}
+
+/* A step that packs the shared workdir saves what the earlier ones could not. The worker has the same
+ * rule (sched/worker/unfetched.c). */
+static void forget_packed_steps(struct job *job, uint32_t step)
+{
+	const struct step_result packed = step_results_at(job->step_results, step);
+
+	if (!has_run_in_shared_workdir(job, step))
+		return;
+	for (uint32_t i = 0; i < job_spec_step_count(&job->spec); i++) {
+		const struct step_result other = step_results_at(job->step_results, i);
+		const bool has_started_over =
+			id_is_none(other.worker) && !job_step_has_own_placement(job, i);
+
+		if (has_started_over ||
+		    (has_run_in_shared_workdir(job, i) && other.ended_us <= packed.ended_us))
+			unpacked_files_remove(&job->results.unpacked, i);
+	}
+}
+
 /* The supervisor has decided by the same gaps. It keeps nothing beside a checkpoint. */
 void job_directories_record_report(const struct director *d, struct job *job,
 				   const struct attempt_report *report)
 {
+	if (unpacked_files_count(&job->results.unpacked) > 0 && report->results_bytes > 0)
+		forget_packed_steps(job, report->attempt.step);
 	if (report->gaps.missing.len == 0 && report->gaps.unwritten.len == 0)
 		return;
 	if (report->unpacked_directory.len > 0 || job->checkpoint.attempt == report->attempt.number)
@@ -55,20 +102,42 @@ bool job_directories_is_wanted(const struct director *d, const struct job *job, 
 	return job_directories_find(d, job, &(struct result_source){0}) != DIRECTORY_NONE;
 }
 
-/* Of several steps, the record names the one whose directory was the last to stay. */
+/* For a job with several steps. */
+static struct result_source directory_of_step(const struct job *job, uint32_t step)
+{
+	const struct step_result result = step_results_at(job->step_results, step);
+
+	if (has_run_in_shared_workdir(job, step))
+		return shared_workdir(job);
+	return (struct result_source){.attempt = {job->id, step, result.attempt},
+				      .worker = result.worker};
+}
+
+/* Returns how many directories have unpacked files of the steps, and sets `last` to one of them. */
+static uint32_t count_unpacked(const struct job *job, struct result_source *last)
+{
+	uint32_t private_count = 0;
+	bool has_shared = false;
+
+	for (uint32_t i = 0; i < job_spec_step_count(&job->spec); i++) {
+		if (!unpacked_files_include(&job->results.unpacked, i) ||
+		    id_is_none(step_results_at(job->step_results, i).worker))
+			continue;
+		*last = directory_of_step(job, i);
+		if (last->attempt.step == STEP_OF_SHARED_WORKDIR)
+			has_shared = true;
+		else
+			private_count++;
+	}
+	return private_count + has_shared;
+}
+
 static enum job_directory find_unpacked(const struct job *job, struct result_source *out)
 {
-	const struct unpacked_files *files = &job->results.unpacked;
-	const struct step_result result = step_results_at(job->step_results, files->step);
-
 	/* The directory may lack the results of attempts before a checkpoint. */
 	if (job_spec_step_count(&job->spec) == 1)
 		return job->checkpoint.attempt == 0 ? DIRECTORY_UNPACKED : DIRECTORY_KEPT;
-	if (files->directory.len == 0)
-		return DIRECTORY_NONE;
-	out->attempt = (struct attempt){job->id, files->step, result.attempt};
-	out->worker = result.worker;
-	return DIRECTORY_KEPT;
+	return count_unpacked(job, out) > 0 ? DIRECTORY_KEPT : DIRECTORY_NONE;
 }
 
 /* It stays for `job retry`, until the job is archived or cancelled. */
@@ -102,7 +171,46 @@ enum job_directory job_directories_find(const struct director *d, const struct j
 		return unpacked;
 	if (!has_shared_workdir(job))
 		return DIRECTORY_NONE;
-	out->attempt = (struct attempt){job->id, STEP_OF_SHARED_WORKDIR, job->workdir_attempt};
-	out->worker = job->workdir_worker;
+	*out = shared_workdir(job);
 	return DIRECTORY_KEPT;
+}
+
+bool job_directories_are_several(const struct director *d, const struct job *job)
+{
+	const struct job_entry *entry = job_index_find(&d->jobs, job->id);
+
+	return entry && file_is_needed(d, entry, FILE_UNPACKED) &&
+	       count_unpacked(job, &(struct result_source){0}) > 1;
+}
+
+bool job_directories_find_step(const struct director *d, const struct job *job, uint32_t step,
+			       struct result_source *out)
+{
+	if (job_directories_find(d, job, out) == DIRECTORY_NONE)
+		return false;
+	if (job_spec_step_count(&job->spec) == 1)
+		return true;
+	*out = directory_of_step(job, step);
+	if (!has_run_in_shared_workdir(job, step))
+		return unpacked_files_include(&job->results.unpacked, step);
+	return has_shared_workdir(job) || has_unpacked_in_shared_workdir(job);
+}
+
+void job_directories_describe(const struct director *d, const struct job *job, char *text,
+			      size_t size)
+{
+	const struct job_entry *entry = job_index_find(&d->jobs, job->id);
+	struct result_source source;
+	char name[NAME_MAX_LEN + 1];
+
+	if (!entry || job->spec.exec_options.files.download.len == 0 ||
+	    file_is_needed(d, entry, FILE_UNPACKED))
+		return;
+	if (job_directories_find(d, job, &source) == DIRECTORY_NONE ||
+	    worker_table_is_removed(&d->workers, source.worker))
+		return;
+	worker_entry_name(worker_table_find(&d->workers, source.worker), name);
+	text_append(text, size,
+		    "%sits directory may still be cached on %s, for: witan job fetch ID PATH",
+		    text[0] ? "; " : "", name);
 }

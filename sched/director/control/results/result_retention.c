@@ -701,14 +701,15 @@ static const char *describe_term(const struct director *d, const struct job_entr
 							   : "; expired, and may be gone";
 }
 
-/* Of several directories, a fetch reaches only one. */
 static const char *describe_fetch(const struct director *d, const struct job *job)
 {
 	const enum job_directory directory =
 		job_directories_find(d, job, &(struct result_source){0});
 
-	if (directory == DIRECTORY_NONE || unpacked_files_count(&job->results.unpacked) > 1)
+	if (directory == DIRECTORY_NONE)
 		return "";
+	if (job_directories_are_several(d, job))
+		return "their owner can use job fetch ID PATH --step STEP for each step, or ";
 	return directory == DIRECTORY_UNPACKED ? "their owner can use job fetch ID, or "
 					       : "their owner can use job fetch ID PATH, or ";
 }
