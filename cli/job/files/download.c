@@ -42,7 +42,7 @@ struct downloader {
 	struct download_stage *stage; /* closed if there is none */
 	bool is_one_element;          /* of the stage's array, or of a series */
 	uint32_t element_index;
-	bool is_only_staged;      /* the director no longer lists that element */
+	bool is_only_staged;      /* the director no longer lists the current element */
 	uint32_t staged_position; /* the archives before it are of elements that have been passed */
 	uint32_t element_count;   /* that the director has listed with archives */
 	uint32_t restored_count;  /* elements that only the stage has */
@@ -238,17 +238,39 @@ static bool is_gone(const struct downloader *d, const struct results_reader *rea
 					 : d->fetcher->was_not_found;
 }
 
+/* It counts as missing, so the stage stays, and nothing is confirmed. */
+static int count_damaged_staged(struct downloader *d, const struct staged_archive *staged)
+{
+	char message[PATH_MAX + 256];
+
+	snprintf(message, sizeof(message),
+		 "the files of element %.8s.%u are damaged in %s/" STAGE_ARCHIVES_FILE
+		 ", and no other copy is available",
+		 id_text(d->stage->array).s, staged->index, d->stage->path);
+	d->has_damage = true;
+	if (++d->missing <= REPORTS_MAX)
+		report_message(d, message);
+	return EXIT_OK;
+}
+
 /* An archive that is missing as a whole is counted, and the download continues. */
 static int copy_archive(struct downloader *d, struct results_reader *reader)
 {
 	const struct staged_archive *staged = staged_index_find(&d->stage->index, &reader->source);
+	const bool prefers_stage = staged && (d->is_only_staged || find_staged(d, &reader->source));
 
-	if (staged && (d->is_only_staged || find_staged(d, &reader->source)))
+	if (prefers_stage && download_stage_is_intact(d->stage, staged))
 		return copy_staged(d, staged, reader);
+	if (prefers_stage && d->is_only_staged)
+		return count_damaged_staged(d, staged);
 	const int code = archive_fetch(d->fetcher, reader, (struct archive_sink){deliver, d});
 
+	if (prefers_stage &&
+	    (is_gone(d, reader, code) || (reader->offset == 0 && reader->damaged_count > 0)))
+		return count_damaged_staged(d, staged);
 	if (staged && is_gone(d, reader, code))
-		return copy_staged(d, staged, reader);
+		return download_stage_is_intact(d->stage, staged) ? copy_staged(d, staged, reader)
+								  : count_damaged_staged(d, staged);
 	if (d->fetcher->was_skipped) {
 		if (count_absent(d, reader, code) && d->missing == 1)
 			report_failure(d, reader, code);
@@ -436,8 +458,10 @@ static int restore_element(struct downloader *d)
 		page.sources[page.count++] =
 			download_stage_source(d->stage, &staged->archives[d->staged_position++]);
 	results_page_put_last_step_first(&page);
+	d->is_only_staged = true;
 	for (uint32_t i = 0; i < page.count && code == EXIT_OK; i++)
 		code = copy_source(d, &page, i);
+	d->is_only_staged = false;
 	d->restored_count++;
 	return code;
 }

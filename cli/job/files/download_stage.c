@@ -12,6 +12,7 @@
 
 #include "cli/base/fail.h"
 #include "cli/job/files/spare_room.h"
+#include "core/base/crc.h"
 #include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "core/base/text.h"
@@ -20,7 +21,6 @@
 #include "sched/api/results_reader.h"
 
 #define NAME_PREFIX    ".witan-download-"
-#define ARCHIVES_FILE  "archives.tar"
 #define INDEX_FILE     "index"
 #define INDEX_SIZE_MAX ((size_t)STAGED_ARCHIVES_MAX * STAGED_RECORD_MAX)
 
@@ -83,8 +83,17 @@ static bool open_files(struct download_stage *stage, int flags, size_t *valid_si
 	if (stage->index_fd < 0 || !fd_read_all(stage->index_fd, &records))
 		return false;
 	*valid_size = staged_index_read(&stage->index, buffer_bytes(&records));
-	stage->archives_fd = open_file(stage, ARCHIVES_FILE, flags);
+	stage->archives_fd = open_file(stage, STAGE_ARCHIVES_FILE, flags);
 	return stage->archives_fd >= 0;
+}
+
+static uint32_t checksum_of(struct staged_archive archive, uint32_t entries_crc)
+{
+	AUTO_BUFFER record = BUFFER_INIT(STAGED_RECORD_MAX);
+
+	archive.checksum = 0;
+	must_ok(staged_archive_encode(&archive, &record));
+	return crc32c(entries_crc, buffer_bytes(&record));
 }
 
 /* --- Writing --- */
@@ -161,13 +170,16 @@ bool download_stage_write(struct download_stage *stage, struct bytes entries,
 		return false;
 	}
 	stage->archives_size = size;
+	stage->unlisted_crc = crc32c(stage->unlisted_crc, entries);
 	return fd_write_all(stage->archives_fd, entries);
 }
 
-void download_stage_add(struct download_stage *stage, const struct staged_archive *archive)
+void download_stage_add(struct download_stage *stage, struct staged_archive archive)
 {
-	staged_index_add(&stage->index, archive);
-	must_ok(staged_archive_encode(archive, &stage->unsynced_records));
+	archive.checksum = checksum_of(archive, stage->unlisted_crc);
+	stage->unlisted_crc = 0;
+	staged_index_add(&stage->index, &archive);
+	must_ok(staged_archive_encode(&archive, &stage->unsynced_records));
 }
 
 /* Writes append, so if the file cannot shrink, the next archive follows what it has. */
@@ -175,6 +187,7 @@ void download_stage_discard(struct download_stage *stage)
 {
 	(void)!ftruncate(stage->archives_fd, (off_t)stage->index.archives_end);
 	stage->archives_size = (uint64_t)lseek(stage->archives_fd, 0, SEEK_END);
+	stage->unlisted_crc = 0;
 }
 
 /* A second sync could succeed although the first has lost data, so the records get one try. */
@@ -262,6 +275,25 @@ struct result_source download_stage_source(const struct download_stage *stage,
 		.job_end_reason = archive->job_end_reason};
 }
 
+bool download_stage_is_intact(const struct download_stage *stage,
+			      const struct staged_archive *archive)
+{
+	AUTO_BUFFER block = BUFFER_INIT(RESULTS_BLOCK_SIZE);
+	uint8_t *data = buffer_reserve(&block, RESULTS_BLOCK_SIZE);
+	uint32_t crc = 0;
+
+	must(data != NULL);
+	for (uint64_t done = 0; done < archive->size; done += RESULTS_BLOCK_SIZE) {
+		const size_t len = (size_t)min_u64(archive->size - done, RESULTS_BLOCK_SIZE);
+
+		if (pread(stage->archives_fd, data, len, (off_t)(archive->offset + done)) !=
+		    (ssize_t)len)
+			return false;
+		crc = crc32c(crc, bytes_of(data, len));
+	}
+	return checksum_of(*archive, crc) == archive->checksum;
+}
+
 bool download_stage_read(const struct download_stage *stage, const struct staged_archive *archive,
 			 struct results_reader *reader, struct archive_sink sink)
 {
@@ -279,7 +311,7 @@ bool download_stage_read(const struct download_stage *stage, const struct staged
 			pread(stage->archives_fd, data, len, (off_t)(archive->offset + done));
 
 		if (n != (ssize_t)len) {
-			fail(EXIT_ERROR, "cannot read %s/" ARCHIVES_FILE ": %s", stage->path,
+			fail(EXIT_ERROR, "cannot read %s/" STAGE_ARCHIVES_FILE ": %s", stage->path,
 			     n < 0 ? strerror(errno) : "it has been cut short");
 			return false;
 		}
@@ -297,7 +329,7 @@ void download_stage_remove(struct download_stage *stage)
 	if (stage->directory_fd < 0)
 		return;
 	(void)unlinkat(stage->directory_fd, INDEX_FILE, 0);
-	(void)unlinkat(stage->directory_fd, ARCHIVES_FILE, 0);
+	(void)unlinkat(stage->directory_fd, STAGE_ARCHIVES_FILE, 0);
 	for (size_t i = 0; i < IGNORE_FILE_COUNT; i++)
 		(void)unlinkat(stage->directory_fd, ignore_files[i], 0);
 	char path[PATH_MAX];
@@ -314,7 +346,8 @@ void download_stage_mention(struct id array)
 	set_path(&stage, ".");
 	if (access(stage.path, F_OK) == 0)
 		fail(EXIT_OK,
-		     "%s/" ARCHIVES_FILE " keeps the files that have arrived so far, which the "
+		     "%s/" STAGE_ARCHIVES_FILE
+		     " keeps the files that have arrived so far, which the "
 		     "cluster may no longer have. In this directory, `witan job fetch %.8s` "
 		     "delivers "
 		     "them with the rest; if this disk lacks room, add --to DIRECTORY",

@@ -13,12 +13,15 @@
 #include "cli/job/files/archive_fetch.h"
 #include "cli/job/files/staged_index.h"
 
+#define STAGE_ARCHIVES_FILE "archives.tar"
+
 struct download_stage {
 	struct id array;
 	char path[PATH_MAX];
 	int directory_fd, archives_fd, index_fd; /* -1 unless it is open */
 	struct staged_index index;
 	uint64_t archives_size;
+	uint32_t unlisted_crc; /* of what has been written but not listed */
 	struct buffer unsynced_records;
 };
 
@@ -37,8 +40,8 @@ bool download_stage_create(struct download_stage *stage);
  * download of `expected_size`, or at least of the stage's size. */
 bool download_stage_write(struct download_stage *stage, struct bytes entries,
 			  uint64_t expected_size);
-/* Lists what has been written. */
-void download_stage_add(struct download_stage *stage, const struct staged_archive *archive);
+/* Lists what has been written, with its checksum. */
+void download_stage_add(struct download_stage *stage, struct staged_archive archive);
 /* Drops what has been written but not listed. */
 void download_stage_discard(struct download_stage *stage);
 bool download_stage_sync(struct download_stage *stage);
@@ -55,7 +58,10 @@ int download_stage_open_for_element(struct download_stage *stage, const char *di
 /* The source that the director listed for it. */
 struct result_source download_stage_source(const struct download_stage *stage,
 					   const struct staged_archive *archive);
-/* Like archive_fetch(), but prints its error. */
+/* Whether all of it can be read, and matches its checksum. */
+bool download_stage_is_intact(const struct download_stage *stage,
+			      const struct staged_archive *archive);
+/* Like archive_fetch(), but prints its error. It does not check the archive. */
 bool download_stage_read(const struct download_stage *stage, const struct staged_archive *archive,
 			 struct results_reader *reader, struct archive_sink sink);
 void download_stage_remove(struct download_stage *stage);

@@ -128,7 +128,7 @@ static bool stage_archive(struct early_download *e, const struct result_source *
 		download_stage_discard(&e->stage);
 		return false;
 	}
-	download_stage_add(&e->stage, &archive);
+	download_stage_add(&e->stage, archive);
 	e->changed_size += archive.changed_size;
 	return true;
 }
@@ -155,7 +155,8 @@ static uint64_t stage_element(struct early_download *e, uint32_t index)
 		const struct staged_archive *staged =
 			staged_index_find(&e->stage.index, &page.sources[i]);
 
-		if (staged && staged->receipt == page.receipt)
+		if (staged && staged->receipt == page.receipt &&
+		    download_stage_is_intact(&e->stage, staged))
 			continue;
 		if (!stage_archive(e, &page.sources[i], page.receipt))
 			return 0;

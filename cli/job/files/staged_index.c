@@ -19,7 +19,8 @@ CODEC(staged_archive,
       FIELD_U64(offset),
       FIELD_U64(size),
       FIELD_U64(changed_size),
-      FIELD_BOOL(lacks_unchanged));
+      FIELD_BOOL(lacks_unchanged),
+      FIELD_U32(checksum));
 
 static bool is_plausible(const struct staged_archive *archive)
 {

@@ -16,6 +16,8 @@ struct staged_archive {
 	uint64_t offset, size; /* of its entries in the file of archives */
 	uint64_t changed_size; /* of the first of those; the rest are as they were uploaded */
 	bool lacks_unchanged;  /* that rest was left out */
+	uint32_t
+		checksum; /* CRC-32C of its entries, and then of this record with a checksum of 0 */
 };
 
 /* All zero is empty. */
