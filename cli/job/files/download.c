@@ -439,7 +439,8 @@ static int copy_source(struct downloader *d, const struct results_page *page, ui
 		       has_failed_source(page, reader.source.attempt.job);
 	const int code = copy_archive(d, &reader);
 
-	if (results_reader_is_done(&reader))
+	/* The last entries were not scanned if their delivery failed. */
+	if (code == EXIT_OK && results_reader_is_done(&reader))
 		results_page_end_source(page, i, d->losses);
 	results_reader_fini(&reader);
 	return code;
