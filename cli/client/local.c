@@ -608,6 +608,9 @@ int client_try(struct client *c, enum rpc_method method, struct id node, struct 
 
 		if (client_outcome_is_unknown(code, c->error_kind))
 			c->outcome_unknown = true; /* whatever the next scheduler answers */
+		if (code != EXIT_OK && c->error_kind == RPC_ERROR_UNSUPPORTED && info->level > 0)
+			client_append_error(c, "it needs the cluster's upgrade to be finished, and "
+					       "`witan members -o wide` has the nodes' versions");
 		if (!c->remote || c->fd >= 0)
 			return code;
 		if (!info->repeatable && !(info->keyed && c->key[0])) {

@@ -28,6 +28,7 @@ struct download {
 	struct backup_request next;
 	struct buffer file_list;
 	struct left_out_files left_out;
+	bool lacks_list; /* of the files that only workers have */
 };
 
 static int fail_write(const char *path)
@@ -79,6 +80,7 @@ static int download(struct download *d)
 		d->next.session = chunk.session;
 		d->next.offset += chunk.data.len;
 	}
+	d->lacks_list = d->next.lists_all && !chunk.lists_all;
 	if (d->next.with_files && chunk.file_key.len != BACKUP_KEY_LEN)
 		return fail_bad_response();
 	const int code =
@@ -140,6 +142,10 @@ static int keep_backup(const struct download *d, const char *temp)
 	if (d->left_out.unstored.count > 0)
 		printf("it leaves out files that the schedulers do not store: %s\n",
 		       holder_list_text(&d->left_out.unstored).s);
+	if (d->lacks_list)
+		printf("it leaves out any results that only a worker has, which the director's "
+		       "release does not list; `witan store restore --check %s` names them\n",
+		       d->path);
 	return EXIT_OK;
 }
 

@@ -16,7 +16,8 @@ CODEC(backup_response,
       FIELD_BOOL(is_last),
       FIELD_BIN(data, FRAME_MAX),
       FIELDS_IF_SET(FIELD_BOOL(needs_files)),
-      FIELDS_IF_SET(FIELD_BIN(files, FRAME_MAX), FIELD_BIN(file_key, FRAME_MAX)));
+      FIELDS_IF_SET(FIELD_BIN(files, FRAME_MAX), FIELD_BIN(file_key, FRAME_MAX)),
+      FIELDS_IF_SET(FIELD_BOOL(lists_all)));
 
 void backup_line_append(const struct backup_line *line, struct buffer *list)
 {

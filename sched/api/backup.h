@@ -25,6 +25,8 @@ struct backup_response {
 	/* Borrowed, and only with `with_files`. */
 	struct bytes files;    /* continues a text with a backup_line for each */
 	struct bytes file_key; /* in the last response */
+	/* UPGRADE_FROM(0.6.0): stop reading this; its director ignores the request's `lists_all`. */
+	bool lists_all;
 };
 
 MUST_USE enum err backup_request_encode(const struct backup_request *request, struct buffer *out);

@@ -130,6 +130,7 @@ static void send_chunk(struct director *d, struct backup_session *session)
 	}
 	response.data = buffer_bytes(&chunk);
 	response.needs_files = session->needs_files;
+	response.lists_all = session->expected.lists_all;
 	response.is_last =
 		kv_count(session->rows) == 0 && session->files_sent == session->files.len;
 	if (response.is_last && session->expected.with_files) {
