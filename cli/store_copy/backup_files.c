@@ -332,6 +332,18 @@ static bool has_unfetched_results(const struct kv *map, const struct job *job)
 	return job->ended_us > max_u64(array.results.confirmed_us, array.results.deleted_us);
 }
 
+/* No download confirms them, and no scheduler has a copy. */
+static bool has_unpacked_results(const struct kv *map, const struct job *job)
+{
+	struct job array;
+
+	if (unpacked_files_count(&job->results.unpacked) == 0 || job->results.deleted_us > 0)
+		return false;
+	if (!job_is_element(job) || !job_record_read(map, job->array_id, &array))
+		return true;
+	return !job_state_is_ended(job->state) || job->ended_us > array.results.deleted_us;
+}
+
 static bool includes_results(const struct backup_files *files, const struct kv *map,
 			     const struct job *job)
 {
@@ -354,7 +366,8 @@ static void print_unstored(const struct backup_files *files, const struct kv *ma
 	while (kv_next(map, key, &key, &record) == OK && state_key_kind(key, &name) == STATE_JOB) {
 		if (job_decode(record, &job) != OK)
 			continue;
-		if (has_unfetched_results(map, &job) && !includes_results(files, map, &job))
+		if (has_unpacked_results(map, &job) ||
+		    (has_unfetched_results(map, &job) && !includes_results(files, map, &job)))
 			holder_list_add(&results, bytes_str(references_holder_text(key).s));
 		if (id_is_none(checkpoint_holder(&job)))
 			continue;

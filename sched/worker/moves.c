@@ -158,9 +158,14 @@ bool moves_list_states(const struct worker *w, struct buffer *out)
 {
 	if (w->now_us >= w->moves.until_us)
 		return false;
-	for (struct promised_cursor held = {0}; promised_next_unmoved(&w->spool, &held);)
-		if (buffer_append(out, bytes_of(&held.results->move_state, 1)) != OK)
+	for (struct promised_cursor held = {0}; promised_next_unmoved(&w->spool, &held);) {
+		uint8_t state = held.results->move_state;
+
+		if (state == MOVE_UNREADABLE && held.results->end == RESULTS_UNPACKED)
+			state = MOVE_UNPACKED;
+		if (buffer_append(out, bytes_of(&state, 1)) != OK)
 			break;
+	}
 	return true;
 }
 

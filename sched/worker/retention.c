@@ -163,7 +163,8 @@ void worker_encode_results(const struct worker *w, struct buffer *out)
 	const struct promised_total usage = promised_list_unmoved(&w->spool, &jobs);
 
 	results.jobs = buffer_bytes(&jobs);
-	results.bytes = usage.bytes;
+	/* The size of files that could not be packed is not known, and 0 is not shown. */
+	results.bytes = id_is_none(promised_find_unpacked(&w->spool)) ? usage.bytes : 0;
 	results.unlisted = usage.count - (uint32_t)held_results_count(&results);
 	results.is_moving = moves_list_states(w, &states);
 	results.move_states = buffer_bytes(&states);

@@ -30,6 +30,7 @@ enum move_state {
 	MOVE_NOT_BEGUN, /* only in held_results */
 	MOVE_UNREACHABLE,
 	MOVE_SOLE_INPUT, /* only in held_results: not results, but what the job needs to run */
+	MOVE_UNPACKED,   /* only in held_results; requests have MOVE_UNREADABLE for it */
 	MOVE_STATE_COUNT,
 };
 

@@ -608,7 +608,7 @@ bool result_retention_needs_record(const struct director *d, const struct job_en
 
 bool result_retention_uses_quota(const struct director *d, const struct job_entry *entry)
 {
-	if (checkpoints_is_held(d, entry))
+	if (checkpoints_is_held(d, entry) || file_need(d, entry, FILE_UNPACKED).for_owner)
 		return true;
 	if (results_fate(d, entry) == RESULTS_ABSENT)
 		return false;

@@ -30,14 +30,18 @@ static bool may_be_lost(const struct result_copy *copy)
 }
 
 /* Pinned copies have rows of their own. */
-static void add_unpinned_results(const struct director *d, const struct job *job,
-				 struct buffer *list)
+static void add_unpinned_results(const struct director *d, const struct job_entry *entry,
+				 const struct job *job, struct buffer *list)
 {
 	struct result_source sources[STEPS_MAX];
 	const uint32_t count = result_sources_list(job, sources);
 	char needed_by[64];
 
 	snprintf(needed_by, sizeof(needed_by), "the results of job %.8s", id_text(job->id).s);
+	if (file_is_needed(d, entry, FILE_UNPACKED))
+		add_line(list, BACKUP_ON_WORKER, &(struct blob_id){0}, needed_by);
+	if (!file_is_needed(d, entry, FILE_RESULTS))
+		return;
 	for (uint32_t i = 0; i < count; i++) {
 		struct result_copy copy = {0};
 
@@ -91,8 +95,8 @@ void backup_list_add_row(const struct director *d, struct bytes key, struct byte
 
 	if (!entry)
 		return;
-	if (job.spec.exec_options.files.download.len > 0 && file_is_needed(d, entry, FILE_RESULTS))
-		add_unpinned_results(d, &job, list);
+	if (job.spec.exec_options.files.download.len > 0)
+		add_unpinned_results(d, entry, &job, list);
 	if (job.checkpoint.checked_attempt > 0 && file_is_needed(d, entry, FILE_CHECKPOINT))
 		add_unpinned_checkpoint(&job, &references, list);
 }
