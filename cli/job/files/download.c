@@ -703,8 +703,10 @@ static int download_merged(struct downloader *d, const char *job)
 	if (d->is_one_element) /* it stays for the others */
 		download_stage_close(&stage);
 	const bool has_stage = download_stage_is_open(&stage);
+	const bool may_have_released =
+		has_stage && d->released > 0 && download_stage_has_unlisted(&stage);
 
-	if (d->is_complete && !d->may_lack_versions)
+	if (d->is_complete && !d->may_lack_versions && !may_have_released)
 		download_stage_remove(&stage);
 	else if (has_stage)
 		download_stage_mention(stage.array);

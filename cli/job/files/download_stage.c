@@ -323,6 +323,14 @@ bool download_stage_read(const struct download_stage *stage, const struct staged
 	return true;
 }
 
+bool download_stage_has_unlisted(const struct download_stage *stage)
+{
+	struct stat st;
+
+	return fstat(stage->archives_fd, &st) != 0 ||
+	       (uint64_t)st.st_size > stage->index.archives_end;
+}
+
 /* The index goes first, so that it never lists what is gone. */
 void download_stage_remove(struct download_stage *stage)
 {
