@@ -310,10 +310,11 @@ static void serve_backup(struct transfer *t, const struct caller *caller,
 	const enum blob_state state = blob && !blob->is_suspect
 					      ? BLOB_READY
 					      : blob_fetches_want_one(t, &args->id, id_none);
+	const bool lacks_room = state == BLOB_QUOTA_FULL || state == BLOB_TOO_LARGE;
 
 	if (state == BLOB_READY)
 		blob_reads_start(t, caller, args);
-	else if (state == BLOB_QUOTA_FULL) /* finally, so that the backup can skip a spare copy */
+	else if (lacks_room) /* finally, so that the backup can skip a spare copy */
 		caller_refuse(caller, EXIT_ERROR, blob_state_text(state), t->outbox);
 	else
 		caller_respond(caller, blob_state_error(state), t->outbox);
