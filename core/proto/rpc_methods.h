@@ -269,6 +269,9 @@ struct rpc_method_info {
 	X(RPC_RESULTS_DELETE, 241, ROUTE_DIRECTOR, ACCESS_OPERATOR, .repeatable = true)                   \
 	/* array_reader_request -> nothing */                                                             \
 	X(RPC_ARRAY_READER, 242, ROUTE_DIRECTOR, ACCESS_OPERATOR, .repeatable = true)                     \
+	/* results_release_request -> nothing. For an array's output; the receipt is its ENDED. */        \
+	X(RPC_OUTPUT_RELEASE, 251, ROUTE_DIRECTOR, ACCESS_OPERATOR, .repeatable = true,                   \
+	  .level = 10)                                                                                    \
 	/* job_pack_request -> submit_response */                                                         \
 	X(RPC_JOB_PACK, 247, ROUTE_DIRECTOR, ACCESS_OPERATOR, .cost = COST_SMALL,                         \
 	  .repeatable = true, .level = 10)                                                                \

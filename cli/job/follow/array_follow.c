@@ -44,21 +44,38 @@ struct array_follower {
 	int round_code;
 };
 
+static int tell_director(struct client *c, enum rpc_method method, struct bytes arguments,
+			 int timeout_ms)
+{
+	const int64_t deadline_ms = monotonic_ms() + timeout_ms;
+	int code = EXIT_INTERRUPTED;
+
+	while (monotonic_ms() < deadline_ms && !client_is_interrupted(c)) {
+		code = client_try(c, method, id_none, arguments, timeout_ms, NULL);
+		if (!client_is_retryable(code) || c->fd < 0)
+			break;
+		retry_pause(RETRY_REQUEST);
+	}
+	return code;
+}
+
 static void set_reader(struct client *c, struct id array, struct array_reader_request request,
 		       int timeout_ms)
 {
-	const int64_t deadline_ms = monotonic_ms() + timeout_ms;
-
 	id_format(array, request.prefix);
-	while (monotonic_ms() < deadline_ms && !client_is_interrupted(c)) {
-		const int code = client_try(c, RPC_ARRAY_READER, id_none,
-					    ARGUMENTS(array_reader_request_encode, &request),
-					    timeout_ms, NULL);
+	(void)tell_director(c, RPC_ARRAY_READER, ARGUMENTS(array_reader_request_encode, &request),
+			    timeout_ms);
+}
 
-		if (!client_is_retryable(code) || c->fd < 0)
-			return;
-		retry_pause(RETRY_REQUEST);
-	}
+/* The receipt is the array's end as of the last round, so this does not cover a later retry. */
+static int release_output(const struct element_rounds *rounds, enum results_read read)
+{
+	struct results_release_request request = {
+		.receipt = job_detail_cell(&rounds->detail, JOB_COLUMN_ENDED).number, .read = read};
+
+	id_format(rounds->job.job, request.prefix);
+	return tell_director(rounds->c, RPC_OUTPUT_RELEASE,
+			     ARGUMENTS(results_release_request_encode, &request), FAILOVER_WAIT_MS);
 }
 
 void array_reading_begin(struct client *c, struct id array)
@@ -66,9 +83,14 @@ void array_reading_begin(struct client *c, struct id array)
 	set_reader(c, array, (struct array_reader_request){.has_reader = true}, FAILOVER_WAIT_MS);
 }
 
-void array_reading_finish(struct client *c, struct id array)
+void array_reading_finish(const struct element_rounds *rounds)
 {
-	set_reader(c, array, (struct array_reader_request){0}, RELEASE_TIMEOUT_MS);
+	const int code = release_output(rounds, RESULTS_STORED);
+
+	/* UPGRADE_FROM(0.6.0): that request is refused below level 10. */
+	if (code != EXIT_OK && !client_is_retryable(code))
+		set_reader(rounds->c, rounds->job.job, (struct array_reader_request){0},
+			   RELEASE_TIMEOUT_MS);
 }
 
 void array_reading_end(struct client *c, const struct follow_options *options, bool is_finished)
@@ -369,7 +391,7 @@ static int follow_elements(struct array_follower *f)
 		return take_all_output(f);
 	fail(EXIT_OK, "the array is too large to stream its output; use `witan logs %s.INDEX`",
 	     id_text(array).s);
-	array_reading_finish(f->rounds.c, array);
+	set_reader(f->rounds.c, array, (struct array_reader_request){0}, RELEASE_TIMEOUT_MS);
 	f->output.ordered = NULL;
 	return f->download ? follow_while_running(f) : EXIT_OK;
 }
@@ -435,6 +457,27 @@ int follow_array(struct client *c, const struct follow_options *options, bool st
 
 /* --- `witan logs` --- */
 
+static bool selects_all_output(const struct follow_options *options)
+{
+	return options->step[0] == '\0' && options->attempt == 0 && !options->tail &&
+	       options->since_us == 0 && !options->skip_stream[STREAM_OUT] &&
+	       !options->skip_stream[STREAM_ERR];
+}
+
+/* After following a running array. An element that had failed may have been retried since it was read.
+ * The array itself ends just after its last element. */
+static bool has_followed_to_end(const struct array_output *output)
+{
+	struct element_rounds *rounds = output->rounds;
+	const uint32_t count = job_array_count(&rounds->job.range);
+
+	if (!output->options->until_end || output->succeeded_count < count)
+		return false;
+	element_rounds_wait(rounds, RELEASE_TIMEOUT_MS);
+	rounds->outage_ms = FAILOVER_WAIT_MS;
+	return element_rounds_begin(rounds) == EXIT_OK && rounds->counts.has_ended;
+}
+
 int follow_array_logs(struct client *c, const struct follow_options *options,
 		      const struct job_array *selected, struct array_logs *out)
 {
@@ -446,10 +489,16 @@ int follow_array_logs(struct client *c, const struct follow_options *options,
 	if (!options->until_end)
 		rounds.outage_ms = FAILOVER_WAIT_MS;
 	int code = begin_first_round(&rounds);
+	const bool had_ended = rounds.counts.has_ended && rounds.counts.running == 0;
 
 	if (code == EXIT_OK)
 		code = array_output_take_in_order(&output, selected ? selected : &rounds.job.range,
 						  ARRAY_LOGS_MAX, &out->next_index);
+	const bool has_printed_all = code == EXIT_OK && !selected && selects_all_output(options) &&
+				     out->next_index == 0 && !output.is_lost && !output.is_closed;
+
+	if (has_printed_all && (had_ended || has_followed_to_end(&output)))
+		(void)release_output(&rounds, RESULTS_UNCONFIRMED);
 	out->lost = output.incomplete_count;
 	element_rounds_fini(&rounds);
 	return code;

@@ -1,14 +1,15 @@
 /* Streams the output of an array job in index order, as if its elements ran one after another. */
 #pragma once
 
+#include "cli/job/follow/element_rounds.h"
 #include "cli/job/follow/follow.h"
 
 /* Between these calls, the history treats the array as if it had --keep. They report no failure:
  * lost output shows later. The second keeps the client's error. */
 void array_reading_begin(struct client *c, struct id array);
 void array_reading_end(struct client *c, const struct follow_options *options, bool is_finished);
-/* Without those: tell that a sweep's output has been gathered. */
-void array_reading_finish(struct client *c, struct id array);
+/* Without those: tell that a sweep's output has been gathered, as of the last round. */
+void array_reading_finish(const struct element_rounds *rounds);
 
 /* Like follow_job(), where options->job is an array. The result is that of the whole array.
  * report_progress shows the counts of its elements on a terminal. With `stages_files`, it also fetches
@@ -25,6 +26,6 @@ struct array_logs {
 };
 
 /* Print the output of the `selected` elements, or of all if that is NULL. Each line starts with its
- * element's index. Returns what follow_job() does. */
+ * element's index. After a complete read, the output is no longer needed. Returns what follow_job() does. */
 MUST_USE int follow_array_logs(struct client *c, const struct follow_options *options,
 			       const struct job_array *selected, struct array_logs *out);

@@ -72,6 +72,11 @@ static void note_refusal(struct array_output *a, uint32_t position)
 	a->refused_end = (uint32_t)max_u64(a->refused_end, position + 1);
 }
 
+static bool has_succeeded(const struct follow_result *result)
+{
+	return result->state == JOB_DONE || result->state == JOB_EXECUTED;
+}
+
 static int follow_labelled(struct array_output *a, struct client *c, struct follow_options *options,
 			   uint32_t position)
 {
@@ -84,23 +89,24 @@ static int follow_labelled(struct array_output *a, struct client *c, struct foll
 
 	options->label = NULL;
 	a->is_closed = result.stdout_closed;
-	if (code == EXIT_OK)
-		add_result(a, &result);
-	return code;
+	if (code != EXIT_OK)
+		return code;
+	add_result(a, &result);
+	a->succeeded_count += has_succeeded(&result);
+	return EXIT_OK;
 }
 
 static void note_attempt(struct array_output *a, uint32_t position,
 			 const struct follow_result *result)
 {
-	const bool has_succeeded = result->state == JOB_DONE || result->state == JOB_EXECUTED;
 	const uint32_t old_capacity = a->failed_capacity;
 
-	if (has_succeeded && position >= old_capacity)
+	if (has_succeeded(result) && position >= old_capacity)
 		return;
 	GROW(a->failed_attempts, a->failed_capacity, position + 1, 64);
 	memset(a->failed_attempts + old_capacity, 0,
 	       (a->failed_capacity - old_capacity) * sizeof(*a->failed_attempts));
-	a->failed_attempts[position] = has_succeeded ? 0 : result->attempt + 1;
+	a->failed_attempts[position] = has_succeeded(result) ? 0 : result->attempt + 1;
 }
 
 /* An element for which there was no room is read again when its turn comes. */

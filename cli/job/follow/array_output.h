@@ -18,6 +18,7 @@ struct array_output {
 	uint32_t incomplete_count; /* of elements */
 	bool is_lost, is_cut;      /* as in struct follow_result */
 	bool is_closed;
+	uint32_t succeeded_count; /* of elements, when they were read; only without `ordered` */
 	/* By position: one more than the attempt whose output was taken, if that did not succeed; or 0. */
 	uint32_t *failed_attempts;
 	uint32_t failed_capacity;

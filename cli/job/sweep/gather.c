@@ -649,7 +649,7 @@ static int finish(struct gatherer *g, const struct results_release_request *conf
 	if (g->output)
 		g->output->is_finished = settled == gaps.total;
 	else if (settled == gaps.total && g->job.is_array)
-		array_reading_finish(g->c, g->job.job);
+		array_reading_finish(&g->rounds);
 	if (g->is_catching_up)
 		return code;
 	if (gaps.may_lack_versions)

@@ -25,6 +25,7 @@ static rpc_handler *const handlers[] = {
 	[RPC_USAGE] = rpc_handle_usage,
 	[RPC_JOB_RESULTS] = rpc_handle_job_results,
 	[RPC_ARRAY_READER] = rpc_handle_array_reader,
+	[RPC_OUTPUT_RELEASE] = rpc_handle_output_release,
 	[RPC_JOB_PACK] = rpc_handle_job_pack,
 	[RPC_RESULTS_CONFIRM] = rpc_handle_results_confirm,
 	[RPC_RESULTS_DELETE] = rpc_handle_results_delete,

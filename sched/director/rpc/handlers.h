@@ -39,6 +39,7 @@ rpc_handler rpc_handle_job_events;
 /* RPC_JOB_RESULTS: where the result files of an ended job or array are. */
 rpc_handler rpc_handle_job_results;
 rpc_handler rpc_handle_results_confirm, rpc_handle_results_delete, rpc_handle_array_reader;
+rpc_handler rpc_handle_output_release;
 /* RPC_SESSION_OPEN: start a command or a port forward in a running job. */
 rpc_handler rpc_handle_session_open;
 /* RPC_JOB_CANCEL, RPC_JOB_REQUEUE and RPC_JOB_SET. */

@@ -176,6 +176,14 @@ void rpc_handle_job_results(struct director *d, const struct rpc_request *reques
 		send_page(d, &view.job, &args, reply);
 }
 
+/* A running array is released by a client that discards its output. Any other release was meant for an
+ * end that a retry has undone since. */
+static bool may_predate_retry(const struct job *array)
+{
+	return !job_state_is_ended(array->state) &&
+	       (array->progress.has_reader || array->progress.retried_us != 0);
+}
+
 void rpc_handle_array_reader(struct director *d, const struct rpc_request *request,
 			     const struct reply_target *reply)
 {
@@ -197,9 +205,11 @@ void rpc_handle_array_reader(struct director *d, const struct rpc_request *reque
 		return;
 	}
 	struct job_entry *entry = job_index_find(&d->jobs, view.job.id);
+	const bool releases = !args.has_reader && !args.is_unfinished &&
+			      is_owner(d, &view.job, reply) && !may_predate_retry(&view.job);
 
 	view.job.progress.has_reader = args.has_reader;
-	if (!args.has_reader && !args.is_unfinished && is_owner(d, &view.job, reply))
+	if (releases)
 		reply_ok_on_commit(unread_output_stage_release(d, entry, &view.job), reply);
 	else
 		reply_ok_on_commit(txn_stage_job(d, entry, &view.job), reply);
@@ -277,6 +287,31 @@ void rpc_handle_results_confirm(struct director *d, const struct rpc_request *re
 		confirm(d, entry, &job, reply);
 	else
 		record_read(d, entry, &job, args.read, reply);
+}
+
+void rpc_handle_output_release(struct director *d, const struct rpc_request *request,
+			       const struct reply_target *reply)
+{
+	struct results_release_request args;
+	struct job job;
+
+	if (!DECODE_OR_REFUSE(d, request, reply, results_release_request_decode, &args))
+		return;
+	struct job_entry *entry = find_ended(d, args.prefix, false, &job, reply);
+
+	if (!entry)
+		return;
+	const bool is_valid = job_is_array(&job) && is_owner(d, &job, reply) &&
+			      args.receipt == job_ended_us(&job);
+
+	if (is_valid && args.read == RESULTS_STORED) {
+		job.progress.has_reader = false;
+		reply_ok_on_commit(unread_output_stage_release(d, entry, &job), reply);
+	} else if (is_valid && file_is_needed(d, entry, FILE_OUTPUT)) {
+		reply_ok_on_commit(unread_output_stage_read(d, entry, &job), reply);
+	} else {
+		reply_ok(reply, d->outbox);
+	}
 }
 
 static bool has_dependents(const struct director *d, const struct job_entry *entry)

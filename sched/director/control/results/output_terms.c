@@ -22,14 +22,14 @@ bool output_terms_is_needed(const struct director *d, const struct job_entry *en
 
 	if (array)
 		return array->last_output_us > array->results.output_released_us &&
-		       !has_expired(d, array) && !results_are_released(d, entry);
+		       !has_expired(d, array) && results_fate(d, entry) != RESULTS_DELETED;
 	if (entry->unread_kib == 0)
 		return false;
 	array = job_index_parent_array(&d->jobs, entry);
 	if (!array || !entry->ended)
 		return true;
 	return entry->ended_us > array->results.output_released_us && !has_expired(d, array) &&
-	       !results_are_released(d, entry);
+	       results_fate(d, entry) != RESULTS_DELETED;
 }
 
 static void begin_term(struct director *d, const struct array_state *array, struct job *job)

@@ -13,8 +13,7 @@
 
 static bool wants_output_kept(const struct director *d, const struct array_state *array)
 {
-	return !array->results.is_output_unwanted && !array->progress.has_reader &&
-	       !array_readers_include(d, array);
+	return !array->results.is_output_unwanted && !array_readers_include(d, array);
 }
 
 /* An array waits only once it has needed output, so the first elements of many arrays could exceed any
@@ -31,11 +30,21 @@ static bool is_room_exhausted(const struct director *d, const struct array_state
 	return kv_size(d->map) > d->config.state_max / 4 * 3;
 }
 
+/* A record has the end of each stream, and only from the last step or task to report. */
+static bool fits_record(const struct job *job, const struct attempt_report *report)
+{
+	const bool has_one_report =
+		job_spec_step_count(&job->spec) == 1 && !job_spec_is_gang(&job->spec);
+	const uint64_t size_max = has_one_report ? OUTPUT_TAIL_MAX : 0;
+
+	return report->out_size <= size_max && report->err_size <= size_max;
+}
+
 uint64_t unread_output_record_report(const struct director *d, struct job *job, struct id worker,
 				     const struct attempt_report *report)
 {
-	if ((report->out_size <= OUTPUT_TAIL_MAX && report->err_size <= OUTPUT_TAIL_MAX) ||
-	    report->results_bytes > 0 || schema_upgrade_committed(d) < SCHEMA_TERMS)
+	if (fits_record(job, report) || report->results_bytes > 0 ||
+	    schema_upgrade_committed(d) < SCHEMA_TERMS)
 		return 0;
 	const struct job_entry *entry = job_index_find(&d->jobs, job->id);
 	const struct array_state *array = entry ? job_index_parent_array(&d->jobs, entry) : NULL;
@@ -52,12 +61,11 @@ bool unread_output_may_grow(const struct director *d, const struct array_state *
 	return file_is_needed(d, array->entry, FILE_OUTPUT) && wants_output_kept(d, array);
 }
 
-struct pending_batch *unread_output_stage_release(struct director *d, struct job_entry *entry,
-						  struct job *array)
+static struct pending_batch *stage_as_cache(struct director *d, struct job_entry *entry,
+					    struct job *array)
 {
 	const bool was_needed = file_is_needed(d, entry, FILE_OUTPUT);
 
-	array->progress.is_unread = false;
 	if (schema_upgrade_committed(d) >= SCHEMA_TERMS) {
 		array->results.output_released_us = txn_stamp(d);
 		array->results.is_output_unwanted = true;
@@ -69,6 +77,21 @@ struct pending_batch *unread_output_stage_release(struct director *d, struct job
 					&(struct commit_action){.kind = ON_COMMIT_RELEASE_RESULTS,
 								.subject = array->id});
 	return batch;
+}
+
+struct pending_batch *unread_output_stage_release(struct director *d, struct job_entry *entry,
+						  struct job *array)
+{
+	array->progress.is_unread = false;
+	return stage_as_cache(d, entry, array);
+}
+
+struct pending_batch *unread_output_stage_read(struct director *d, struct job_entry *entry,
+					       struct job *array)
+{
+	if (array->spec.lines.count == 0)
+		array->progress.is_unread = false;
+	return stage_as_cache(d, entry, array);
 }
 
 /* --- Output in the records --- */
@@ -134,7 +157,8 @@ static bool has_output_on(const struct director *d, const struct array_state *ar
 		     entry = job_list_next(entry))
 			if (id_equal(entry->worker_id, worker) &&
 			    txn_read_job(d, entry, &job) == OK &&
-			    (job.out_size > job.out_tail.len || job.err_size > job.err_tail.len))
+			    (job.out_size > job.out_tail.len || job.err_size > job.err_tail.len ||
+			     file_is_needed(d, entry, FILE_OUTPUT)))
 				return true;
 	return false;
 }

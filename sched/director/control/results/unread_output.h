@@ -1,5 +1,5 @@
-/* What an array prints is needed (file_need.h) until `witan run` has printed it, `--results` has stored it,
- * or its owner deletes it. Otherwise it has a term (output_terms.h).
+/* What an array prints is needed (file_need.h) until `witan run` or `witan logs` has printed all of it,
+ * `--results` has stored it, or its owner deletes it. Otherwise it has a term (output_terms.h).
  *
  * That concerns an element that ends while no client takes the array's output, and whose record cannot
  * hold all that it printed. Output beside an archive stays with that instead.
@@ -22,6 +22,9 @@ uint64_t unread_output_record_report(const struct director *d, struct job *job, 
 /* Stage the array's record, with the end of the need for its output. */
 struct pending_batch *unread_output_stage_release(struct director *d, struct job_entry *entry,
 						  struct job *array);
+/* Likewise, but the history still keeps a sweep over lines or rows, whose table has not been gathered. */
+struct pending_batch *unread_output_stage_read(struct director *d, struct job_entry *entry,
+					       struct job *array);
 
 /* Whether the array has needed output, and its further elements would add to that. */
 bool unread_output_may_grow(const struct director *d, const struct array_state *array);

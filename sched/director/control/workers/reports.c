@@ -198,6 +198,7 @@ static void record_drained(struct director *d, struct job_entry *entry,
 		return;
 	result_retention_record_report(&job, report);
 	result_quota_add_report(d, &job, peer->id, report);
+	record_output(d, &job, peer->id, report);
 	if (started) {
 		job_attempts_count_loss(d, &job, ATTEMPT_DRAINED);
 		job_mark_drained(&job, report, reason, txn_stamp(d), &d->scratch.step_results);

@@ -2,6 +2,7 @@
 #include "sched/api/files.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/results/file_need.h"
+#include "sched/director/control/txn.h"
 #include "test/unit/sched/director_talk.h"
 
 #define STATE_SIZE (256u << 10)
@@ -48,8 +49,9 @@ static void pass(struct world *w, uint32_t count, uint64_t step_us)
 /* Its elements run one at a time. */
 static struct id submit_array(struct world *w, uint32_t count)
 {
-	const struct submit_request request = {
-		.spec = {.command = BYTES("\x91\xa4true"), .array = {1, count, 1, 1, {0}}}};
+	const struct submit_request request = {.spec = {.command = BYTES("\x91\xa4true"),
+							.array = {1, count, 1, 1, {0}},
+							.on_lost = ON_LOST_FAIL}};
 	struct buffer body = BUFFER_INIT(JOB_SIZE_MAX);
 
 	return submitted_id(
@@ -57,19 +59,21 @@ static struct id submit_array(struct world *w, uint32_t count)
 }
 
 /* Returns false if the element has not started. */
-static bool end_element(struct world *w, struct id array, uint32_t index, uint64_t out_size)
+static bool report_end(struct world *w, struct attempt attempt, uint64_t out_size,
+		       enum end_reason end_reason)
 {
 	static const uint8_t tail[OUTPUT_TAIL_MAX];
 	struct fake *worker = &w->worker[0];
-	const struct attempt_report report = {
-		.node = worker->id,
-		.attempt = {.job = job_array_element_id(array, index), .number = 1},
-		.kind = REPORT_ENDED,
-		.started_wall_us = w->wall_us,
-		.ended_wall_us = w->wall_us,
-		.out_size = out_size,
-		.out_tail = bytes_of(tail, sizeof(tail)),
-		.results_keep_s = KEEP_UNTIL_FETCHED};
+	const struct attempt_report report = {.node = worker->id,
+					      .attempt = attempt,
+					      .end_reason = end_reason,
+					      .code = end_reason != END_REASON_NONE,
+					      .kind = REPORT_ENDED,
+					      .started_wall_us = w->wall_us,
+					      .ended_wall_us = w->wall_us,
+					      .out_size = out_size,
+					      .out_tail = bytes_of(tail, sizeof(tail)),
+					      .results_keep_s = KEEP_UNTIL_FETCHED};
 	struct held_attempt *held = fake_find(worker, report.attempt);
 	struct buffer body = BUFFER_INIT(FRAME_MAX);
 
@@ -80,6 +84,16 @@ static bool end_element(struct world *w, struct id array, uint32_t index, uint64
 	world_pump(w);
 	pass(w, 2, SECOND_US);
 	return true;
+}
+
+static struct attempt attempt_of(struct id array, uint32_t index, uint32_t number)
+{
+	return (struct attempt){.job = job_array_element_id(array, index), .number = number};
+}
+
+static bool end_element(struct world *w, struct id array, uint32_t index, uint64_t out_size)
+{
+	return report_end(w, attempt_of(array, index, 1), out_size, END_REASON_NONE);
 }
 
 static uint32_t run_elements(struct world *w, struct id array, uint64_t out_size)
@@ -138,6 +152,99 @@ static void an_array_that_prints_little_does_not_wait_for_that_quota(void **stat
 	assert_int_equal(run_elements(w, submit_array(w, 20), OUTPUT_TAIL_MAX), 20);
 }
 
+static void set_reader(struct world *w, struct id array, bool has_reader)
+{
+	struct array_reader_request request = {.has_reader = has_reader};
+	struct buffer body = BUFFER_INIT(FRAME_MAX);
+
+	id_format(array, request.prefix);
+	const enum err err = array_reader_request_encode(&request, &body);
+
+	assert_int_equal(answer_of(w, ask(w, RPC_ARRAY_READER, 1000, err, &body))->code, EXIT_OK);
+}
+
+static void release(struct world *w, struct id array, uint32_t uid, uint64_t receipt)
+{
+	struct results_release_request request = {.receipt = receipt};
+	struct buffer body = BUFFER_INIT(FRAME_MAX);
+
+	id_format(array, request.prefix);
+	const enum err err = results_release_request_encode(&request, &body);
+
+	assert_int_equal(answer_of(w, ask(w, RPC_OUTPUT_RELEASE, uid, err, &body))->code, EXIT_OK);
+}
+
+static void retry(struct world *w, struct id array)
+{
+	struct job_action_request request = {.action = JOB_ACTION_RETRY};
+	struct buffer body = BUFFER_INIT(FRAME_MAX);
+
+	id_format(array, request.prefix);
+	const enum err err = job_action_request_encode(&request, &body);
+
+	assert_int_equal(answer_of(w, ask(w, RPC_JOB_ACTION, 1000, err, &body))->code, EXIT_OK);
+	pass(w, 2, SECOND_US);
+}
+
+static uint64_t receipt_of(struct world *w, struct id array)
+{
+	const struct director *d = w->director[w->leader];
+	struct job job;
+
+	assert_int_equal(txn_read_job(d, job_index_find(&d->jobs, array), &job), OK);
+	return job_ended_us(&job);
+}
+
+static struct id run_drained_array(struct world *w)
+{
+	const struct id array = submit_array(w, 1);
+
+	assert_true(report_end(w, attempt_of(array, 1, 1), LARGE, END_REASON_DRAINED));
+	assert_int_equal(look(w, array).state, JOB_FAILED);
+	return array;
+}
+
+static void output_is_needed_after_a_drain_has_failed_its_element(void **state)
+{
+	assert_true(is_needed(*state, run_drained_array(*state), 1));
+}
+
+static void output_is_needed_if_its_reader_has_vanished(void **state)
+{
+	struct world *w = *state;
+	const struct id array = submit_array(w, 1);
+
+	set_reader(w, array, true);
+	assert_true(end_element(w, array, 1, LARGE));
+	assert_true(is_needed(w, array, 1));
+}
+
+static void a_late_release_does_not_cover_a_retry(void **state)
+{
+	struct world *w = *state;
+	const struct id array = run_drained_array(w);
+	const uint64_t first_end_us = receipt_of(w, array);
+
+	retry(w, array);
+	set_reader(w, array, false);
+	assert_true(report_end(w, attempt_of(array, 1, 2), LARGE, END_REASON_NONE));
+	assert_true(is_needed(w, array, 1));
+	release(w, array, 1000, first_end_us);
+	assert_true(is_needed(w, array, 1));
+}
+
+static void only_the_owner_releases_output(void **state)
+{
+	struct world *w = *state;
+	const struct id array = submit_array(w, 1);
+
+	assert_true(end_element(w, array, 1, LARGE));
+	release(w, array, 0, receipt_of(w, array));
+	assert_true(is_needed(w, array, 1));
+	release(w, array, 1000, receipt_of(w, array));
+	assert_false(is_needed(w, array, 1));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -148,6 +255,15 @@ int main(void)
 		cmocka_unit_test_setup_teardown(
 			an_array_that_prints_little_does_not_wait_for_that_quota, open_world,
 			close_world),
+		cmocka_unit_test_setup_teardown(
+			output_is_needed_after_a_drain_has_failed_its_element, open_world,
+			close_world),
+		cmocka_unit_test_setup_teardown(output_is_needed_if_its_reader_has_vanished,
+						open_world, close_world),
+		cmocka_unit_test_setup_teardown(a_late_release_does_not_cover_a_retry, open_world,
+						close_world),
+		cmocka_unit_test_setup_teardown(only_the_owner_releases_output, open_world,
+						close_world),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
