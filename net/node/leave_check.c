@@ -140,7 +140,7 @@ static void add_sole_input(void *context, const struct file_user *user, bool is_
 	const uint8_t state = MOVE_SOLE_INPUT;
 
 	(void)is_pending; /* the time for that is over */
-	if (user->kind == STATE_RESULT_COPY || inputs->states.len == PROMISED_MAX)
+	if (user->kind == STATE_RESULT_COPY || inputs->states.len == HELD_RESULTS_MAX)
 		return;
 	buffer_must_append(&inputs->jobs, bytes_of(&user->job, sizeof(user->job)));
 	buffer_must_append(&inputs->states, bytes_of(&state, sizeof(state)));
@@ -153,8 +153,8 @@ static void add_sole_input(void *context, const struct file_user *user, bool is_
 /* The director's consent may predate the loss of another holder, and an old one ignores uploads. */
 static enum leave_verdict check_own_inputs(struct node *n)
 {
-	struct sole_inputs inputs = {.jobs = BUFFER_INIT(PROMISED_MAX * sizeof(struct id)),
-				     .states = BUFFER_INIT(PROMISED_MAX)};
+	struct sole_inputs inputs = {.jobs = BUFFER_INIT(HELD_RESULTS_MAX * sizeof(struct id)),
+				     .states = BUFFER_INIT(HELD_RESULTS_MAX)};
 	const struct sole_file_search search = {
 		.node = n->identity->id, .visit = add_sole_input, .context = &inputs};
 	const bool is_complete = transfer_find_sole_files(n->transfer, &search, n->now_us);

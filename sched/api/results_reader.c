@@ -47,7 +47,7 @@ static void encode_request(const struct results_reader *reader, uint64_t offset,
 		.was_damaged = was_damaged,
 		.takes_compressed = reader->decompress != NULL,
 		.is_remote = reader->is_remote,
-		.keeps_promise = reader->source.keeps_promise};
+		.is_no_confirmation = reader->source.is_no_confirmation};
 
 	must_ok(output_request_encode(&request, out));
 }

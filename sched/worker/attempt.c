@@ -9,8 +9,8 @@
 #include "sched/proto/results/gaps_note.h"
 #include "sched/worker/internal.h"
 #include "sched/worker/needed_output.h"
+#include "sched/worker/needed_results.h"
 #include "sched/worker/reader_holds.h"
-#include "sched/worker/unfetched.h"
 
 #define REPORT_RETRY_US UINT64_C(2000000) /* until a final report is acknowledged */
 /* A director first learns of a loss from the inventory. The report only gets it acknowledged. */
@@ -383,7 +383,7 @@ void attempt_handle_report_ack(struct worker *w, const struct event *event, stru
 		if (ack.keep_output)
 			needed_output_keep(&w->spool, entry);
 		if (ack.keep_checkpoint) {
-			promised_add_checkpoint(&w->spool, entry, outbox);
+			needed_add_checkpoint(&w->spool, entry, outbox);
 		} else if (entry->checkpoint_bytes > 0 &&
 			   !(ack.may_need_checkpoint && has_room_to_spare(w))) {
 			outbox_remove_lazy(outbox, spool_path(entry->attempt, CHECKPOINT_FILE).s);
@@ -511,7 +511,7 @@ static void take_recovered_results(struct worker *w, struct spool_entry *entry, 
 	w->spool.results_changed = true; /* the recovery may be over */
 	if (entry->results.state != RESULT_NONE || results_archive_size(header) == 0)
 		return;
-	promised_add(&w->spool, entry, header);
+	needed_add(&w->spool, entry, header);
 	entry->status_due_us = w->now_us;
 }
 
@@ -559,7 +559,7 @@ void attempt_ended(struct worker *w, struct spool_entry *entry, struct outbox *o
 		entry->clean ? 0 : stored_output_bytes(entry) + SPOOL_DIRECTORY_OVERHEAD;
 	entry->out_token = read_tail(w, entry, "out", entry->out_size, outbox);
 	entry->err_token = read_tail(w, entry, "err", entry->err_size, outbox);
-	read_checkpoint_size(w, entry, outbox); /* first, for promised_admit() */
+	read_checkpoint_size(w, entry, outbox); /* first, for needed_admit() */
 	read_results_size(w, entry, outbox);
 	output_server_notify(&w->output_server, entry->attempt);
 	finish_if_tails_read(w, entry, outbox);
@@ -613,14 +613,14 @@ void attempt_handle_write(struct worker *w, const struct event *event, struct ou
 		output_retention_handle_disk_full(w, outbox);
 }
 
-static void promise_results(struct worker *w, struct spool_entry *entry, struct bytes header,
-			    struct outbox *outbox)
+static void keep_results(struct worker *w, struct spool_entry *entry, struct bytes header,
+			 struct outbox *outbox)
 {
 	if (entry->unpacked_directory.len == 0) {
-		promised_admit(&w->spool, entry, header, outbox);
+		needed_admit(&w->spool, entry, header, outbox);
 		return;
 	}
-	promised_add_unpacked(&w->spool, entry);
+	needed_add_unpacked(&w->spool, entry);
 	outbox_log(outbox, LOG_LEVEL_WARN,
 		   "result files could not be packed, and stay: job=%s path=\"%.*s\"",
 		   id_text(entry->attempt.job).s,
@@ -681,8 +681,8 @@ void attempt_handle_read(struct worker *w, const struct event *event, struct out
 		if (entry->state == SPOOL_CLOSING && entry->results_token == event->read.token) {
 			entry->results_token = 0;
 			read_gaps_note(w, entry, event->read.body, outbox);
-			promised_keep_order(&w->spool, entry, w->wall_us);
-			promise_results(w, entry, event->read.body, outbox);
+			needed_keep_order(&w->spool, entry, w->wall_us);
+			keep_results(w, entry, event->read.body, outbox);
 			result_checks_send_verdict(w, outbox);
 			finish_if_tails_read(w, entry, outbox);
 			return;

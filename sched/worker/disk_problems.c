@@ -7,7 +7,7 @@
 #include "sched/api/problem.h"
 #include "sched/proto/files/disk_reserve.h"
 #include "sched/worker/internal.h"
-#include "sched/worker/unfetched.h"
+#include "sched/worker/needed_results.h"
 
 static struct host_disk launcher_disk(const struct worker *w)
 {
@@ -29,7 +29,7 @@ static bool launcher_disk_is_full(const struct worker *w)
 
 	return host_disk_lacks_room(&disk) ||
 	       (disk.free_bytes < disk_reserve_bytes(disk.total_bytes) &&
-		!id_is_none(promised_find_unpacked(&w->spool)));
+		!id_is_none(needed_find_unpacked(&w->spool)));
 }
 
 void worker_set_has_quota(struct worker *w, bool has_quota)
@@ -74,7 +74,7 @@ static void list_filler(const struct disk_filler *filler, const char *setting, b
 
 static void list_unpacked(const struct worker *w, struct problem_list *list)
 {
-	const struct id job = promised_find_unpacked(&w->spool);
+	const struct id job = needed_find_unpacked(&w->spool);
 
 	if (id_is_none(job))
 		return;

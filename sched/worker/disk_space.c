@@ -3,7 +3,7 @@
 #include "core/base/minmax.h"
 #include "sched/proto/files/disk_reserve.h"
 #include "sched/worker/internal.h"
-#include "sched/worker/unfetched.h"
+#include "sched/worker/needed_results.h"
 
 #define INTERVAL_US      UINT64_C(2000000)
 #define IDLE_INTERVAL_US UINT64_C(30000000)
@@ -142,7 +142,7 @@ static bool is_disk_full(const struct worker *w, uint64_t free_bytes)
 	if (free_bytes == 0 || free_bytes >= disk_reserve_bytes(w->space.disk_size))
 		return false;
 	return free_bytes < disk_full_bytes(w->space.disk_size) || w->space.was_filled ||
-	       !id_is_none(promised_find_unpacked(&w->spool));
+	       !id_is_none(needed_find_unpacked(&w->spool));
 }
 
 bool disk_space_handle_read(struct worker *w, const struct event *event, struct outbox *outbox)

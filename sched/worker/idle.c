@@ -2,7 +2,7 @@
  * first, the worker withdraws its slots. The second then proves that no assignment is on its way. */
 #include "sched/proto/results/result_moves.h"
 #include "sched/worker/internal.h"
-#include "sched/worker/unfetched.h"
+#include "sched/worker/needed_results.h"
 
 void worker_set_idle_leave(struct worker *w, uint32_t seconds)
 {
@@ -22,10 +22,10 @@ static void warn_once(struct worker *w, struct id job, const char *reason, struc
 /* Starts to move the results. Returns true once the worker has no files that a job needs. */
 static bool release_files(struct worker *w, uint32_t lease_ms, struct outbox *outbox)
 {
-	if (promised_next(&w->spool, &(struct promised_cursor){0}))
+	if (needed_next(&w->spool, &(struct needed_cursor){0}))
 		moves_continue(w, w->now_us + lease_ms * UINT64_C(1000));
-	struct promised_cursor held = {0};
-	const bool has_results = promised_next_unmoved(&w->spool, &held);
+	struct needed_cursor held = {0};
+	const bool has_results = needed_next_unmoved(&w->spool, &held);
 	const bool is_stuck = has_results && held.results->move_state != MOVE_PENDING;
 
 	if (is_stuck)

@@ -1,11 +1,11 @@
-/* Asks the director to copy promised results. The worker keeps them, but need not stay for them. */
+/* Asks the director to copy needed results. The worker keeps them, but need not stay for them. */
 #include "sched/worker/moves.h"
 
 #include "core/base/minmax.h"
 #include "sched/api/problem.h"
 #include "sched/proto/results/result_moves.h"
 #include "sched/worker/internal.h"
-#include "sched/worker/unfetched.h"
+#include "sched/worker/needed_results.h"
 
 #define REQUEST_INTERVAL_US UINT64_C(100000)
 /* Lets the client that began a drain count the results first. */
@@ -14,7 +14,7 @@
 /* The cause of a failure may have passed, and a copy may have been lost. */
 static void forget_states(struct worker *w)
 {
-	for (struct promised_cursor held = {0}; promised_next(&w->spool, &held);)
+	for (struct needed_cursor held = {0}; needed_next(&w->spool, &held);)
 		held.results->move_state = MOVE_PENDING;
 	w->moves.has_states = false;
 }
@@ -62,9 +62,9 @@ void worker_cancel_leave(struct worker *w, uint64_t now_us)
 static void add_to_request(const struct worker *w, bool takes_pending, struct result_moves *moves)
 {
 	const uint64_t keep_us = w->output_keep_us;
-	struct promised_cursor held = {0};
+	struct needed_cursor held = {0};
 
-	while (moves->count < RESULT_MOVES_MAX && promised_next_unmoved(&w->spool, &held)) {
+	while (moves->count < RESULT_MOVES_MAX && needed_next_unmoved(&w->spool, &held)) {
 		const uint64_t age_us = w->wall_us - min_u64(held.ended_wall_us, w->wall_us);
 		const uint64_t keep_s =
 			keep_us == 0 ? UINT32_MAX
@@ -136,9 +136,9 @@ void moves_handle_states(struct worker *w, const struct event *event)
 	w->moves.has_states = true;
 	for (uint32_t i = 0; i < moves.count; i++) {
 		const struct result_move *move = &moves.items[i];
-		struct promised_cursor held;
+		struct needed_cursor held;
 
-		if (!promised_find(&w->spool, move->attempt, &held) ||
+		if (!needed_find(&w->spool, move->attempt, &held) ||
 		    held.results->move_state == MOVE_DONE)
 			continue;
 		if (move->state == MOVE_PENDING && move_state_is_retried(held.results->move_state))
@@ -158,7 +158,7 @@ bool moves_list_states(const struct worker *w, struct buffer *out)
 {
 	if (w->now_us >= w->moves.until_us)
 		return false;
-	for (struct promised_cursor held = {0}; promised_next_unmoved(&w->spool, &held);) {
+	for (struct needed_cursor held = {0}; needed_next_unmoved(&w->spool, &held);) {
 		uint8_t state = held.results->move_state;
 
 		if (state == MOVE_UNREADABLE && held.results->end == RESULTS_UNPACKED)
@@ -173,7 +173,7 @@ void moves_list_problems(const struct worker *w, struct problem_list *list)
 {
 	if (w->now_us >= w->moves.until_us)
 		return;
-	for (struct promised_cursor held = {0}; promised_next_unmoved(&w->spool, &held);) {
+	for (struct needed_cursor held = {0}; needed_next_unmoved(&w->spool, &held);) {
 		const uint32_t state = held.results->move_state;
 
 		if (!move_state_is_retried(state) && state != MOVE_UNREADABLE)
@@ -189,14 +189,14 @@ void moves_list_problems(const struct worker *w, struct problem_list *list)
 
 bool worker_holds_results(const struct worker *w)
 {
-	return promised_next_unmoved(&w->spool, &(struct promised_cursor){0});
+	return needed_next_unmoved(&w->spool, &(struct needed_cursor){0});
 }
 
 bool worker_is_moving_results(const struct worker *w, uint64_t now_us)
 {
 	if (now_us >= w->moves.answered_us + MOVE_WAIT_US)
 		return false;
-	for (struct promised_cursor held = {0}; promised_next_unmoved(&w->spool, &held);)
+	for (struct needed_cursor held = {0}; needed_next_unmoved(&w->spool, &held);)
 		if (held.results->move_state == MOVE_PENDING)
 			return true;
 	return false;

@@ -18,7 +18,7 @@ void moves_continue(struct worker *w, uint64_t until_us);
 void moves_handle_states(struct worker *w, const struct event *event);
 void moves_turn(struct worker *w, struct outbox *outbox);
 uint64_t moves_deadline_us(const struct worker *w);
-/* Append a byte for each job of promised_list_unmoved(). Returns false if nothing is being moved. */
+/* Append a byte for each job of needed_list_unmoved(). Returns false if nothing is being moved. */
 bool moves_list_states(const struct worker *w, struct buffer *out);
 
 struct problem_list;

@@ -1,4 +1,4 @@
-/* Needed output is in the spool's table, in its own queue, or beside a promised archive. */
+/* Needed output is in the spool's table, in its own queue, or beside a needed archive. */
 #include "sched/worker/needed_output.h"
 
 void needed_output_keep(struct spool *s, struct spool_entry *entry)
@@ -27,13 +27,13 @@ void needed_output_release(struct spool *s, struct attempt attempt)
 				      &output);
 		return;
 	}
-	found = retained_outputs_find(&s->promised, attempt);
+	found = retained_outputs_find(&s->needed, attempt);
 	if (found)
-		s->promised.items[found - s->promised.items].is_needed = false;
+		s->needed.items[found - s->needed.items].is_needed = false;
 }
 
 static bool next_in_queue(const struct retained_outputs *queue, uint32_t *index,
-			  struct needed_cursor *cursor)
+			  struct output_cursor *cursor)
 {
 	while (*index < retained_outputs_count(queue)) {
 		const struct retained_output *output = retained_outputs_at(queue, (*index)++);
@@ -47,10 +47,10 @@ static bool next_in_queue(const struct retained_outputs *queue, uint32_t *index,
 	return false;
 }
 
-bool needed_output_next(const struct spool *s, struct needed_cursor *cursor)
+bool needed_output_next(const struct spool *s, struct output_cursor *cursor)
 {
 	if (next_in_queue(&s->evictable.needed, &cursor->queue_index, cursor) ||
-	    next_in_queue(&s->promised, &cursor->promised_index, cursor))
+	    next_in_queue(&s->needed, &cursor->needed_index, cursor))
 		return true;
 	while (cursor->table_index < s->count) {
 		const struct spool_entry *entry = s->entries[cursor->table_index++];

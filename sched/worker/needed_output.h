@@ -11,11 +11,11 @@ void needed_output_keep(struct spool *s, struct spool_entry *entry);
 /* Does nothing for an attempt that is unknown. */
 void needed_output_release(struct spool *s, struct attempt attempt);
 
-struct needed_cursor {
-	uint32_t queue_index, promised_index, table_index; /* of the next candidates */
+struct output_cursor {
+	uint32_t queue_index, needed_index, table_index; /* of the next candidates */
 	struct attempt attempt;
 	uint64_t ended_wall_us;
 };
 
 /* Advance a cursor that starts as zero. Returns false after the last. */
-bool needed_output_next(const struct spool *s, struct needed_cursor *cursor);
+bool needed_output_next(const struct spool *s, struct output_cursor *cursor);

@@ -10,8 +10,8 @@
 #include "core/proto/rpc.h"
 #include "sched/proto/messages/keeper_protocol.h"
 #include "sched/worker/lost_output.h"
+#include "sched/worker/needed_results.h"
 #include "sched/worker/reader_holds.h"
-#include "sched/worker/unfetched.h"
 
 #define POLL_US          UINT64_C(50000)   /* without keeper notifications */
 #define NOTIFIED_POLL_US UINT64_C(1000000) /* safety net with notifications */
@@ -446,7 +446,7 @@ static void send_results(struct output_server *server, struct output_reader *rea
 			   "a client reports that result files are damaged: file=%s",
 			   spool_path(attempt, RESULTS_FILE).s);
 	if (data.len > 0)
-		promised_handle_read(server->spool, &reader->request, data.len, outbox);
+		needed_handle_read(server->spool, &reader->request, data.len, outbox);
 	const bool compresses = output_request_wants_compression(&reader->request,
 								 reader->purpose == PURPOSE_LOCAL);
 	AUTO_BUFFER frame = BUFFER_INIT(OUTPUT_CHUNK_MAX);

@@ -7,11 +7,11 @@
 #include "core/base/minmax.h"
 #include "sched/worker/internal.h"
 #include "sched/worker/needed_output.h"
-#include "sched/worker/unfetched.h"
+#include "sched/worker/needed_results.h"
 
 #define OVERDUE_INTERVAL_US UINT64_C(10000000)
 /* Finds what the director does not announce, such as a retry that has ended on another worker. */
-#define PROMISED_INTERVAL_US UINT64_C(600000000)
+#define NEEDED_INTERVAL_US   UINT64_C(600000000)
 #define ANSWER_TIMEOUT_US    UINT64_C(10000000)
 #define RELEASES_PER_REQUEST 64u
 /* A round visits every archive, so the pause after one that a change has caused grows with them. */
@@ -58,9 +58,8 @@ void result_checks_attached(struct worker *w)
 	w->spool.results_changed = true; /* perhaps since the attach request */
 	w->next_retention_us = 0;
 	repeat_round(&w->result_checks);
-	/* Released archives may have been deleted by their owners while the agent was down. */
-	want_round(&w->result_checks,
-		   w->result_checks.has_attached ? CHECK_PROMISED : CHECK_STORED);
+	/* Archives in the cache may have been deleted by their owners while the agent was down. */
+	want_round(&w->result_checks, w->result_checks.has_attached ? CHECK_NEEDED : CHECK_STORED);
 	w->result_checks.has_attached = true;
 }
 
@@ -85,9 +84,9 @@ static bool is_recovering(const struct spool *s)
 
 static bool fills_old_quota(const struct worker *w)
 {
-	struct promised_total total = {0};
+	struct needed_total total = {0};
 
-	for (struct promised_cursor held = {0}; promised_next_unmoved(&w->spool, &held);) {
+	for (struct needed_cursor held = {0}; needed_next_unmoved(&w->spool, &held);) {
 		if (held.results->receipt != RECEIPT_NONE)
 			continue;
 		total.bytes += held.disk_bytes;
@@ -116,8 +115,8 @@ static bool is_free_space_outdated(const struct worker_result_checks *checks)
 
 static bool has_needed_files(const struct spool *s)
 {
-	return promised_next(s, &(struct promised_cursor){0}) ||
-	       needed_output_next(s, &(struct needed_cursor){0});
+	return needed_next(s, &(struct needed_cursor){0}) ||
+	       needed_output_next(s, &(struct output_cursor){0});
 }
 
 void result_checks_set_free_space(struct worker *w, uint64_t free_bytes)
@@ -181,7 +180,7 @@ static void add_to_round(struct worker_result_checks *checks, struct attempt att
 				      .is_unpacked = result->end == RESULTS_UNPACKED};
 }
 
-static void add_released(struct worker *w)
+static void add_cached(struct worker *w)
 {
 	const struct spool *s = &w->spool;
 
@@ -192,12 +191,12 @@ static void add_released(struct worker *w)
 		for (uint32_t i = 0; i < retained_outputs_count(queue); i++) {
 			const struct retained_output *output = retained_outputs_at(queue, i);
 
-			if (output->results.state == RESULT_RELEASED)
+			if (output->results.state == RESULT_CACHE)
 				add_to_round(&w->result_checks, output->attempt, &output->results);
 		}
 	}
 	for (uint32_t i = 0; i < s->count; i++)
-		if (s->entries[i]->results.state == RESULT_RELEASED)
+		if (s->entries[i]->results.state == RESULT_CACHE)
 			add_to_round(&w->result_checks, s->entries[i]->attempt,
 				     &s->entries[i]->results);
 }
@@ -206,12 +205,12 @@ static void add_output(struct worker *w, uint64_t cutoff_wall_us)
 {
 	struct worker_result_checks *checks = &w->result_checks;
 
-	for (struct needed_cursor output = {0}; needed_output_next(&w->spool, &output);) {
+	for (struct output_cursor output = {0}; needed_output_next(&w->spool, &output);) {
 		if (output.ended_wall_us >= cutoff_wall_us)
 			continue;
 		GROW(checks->items, checks->capacity, checks->count + 1, 16);
 		checks->items[checks->count++] = (struct result_check){
-			.attempt = output.attempt, .state = RESULT_PROMISED, .is_output = true};
+			.attempt = output.attempt, .state = RESULT_NEEDED, .is_output = true};
 	}
 }
 
@@ -224,24 +223,24 @@ static void begin_round(struct worker *w, enum check_scope scope, bool finds_exp
 		finds_expired && w->has_output_keep_s ? output_retention_cutoff_us(w) : 0;
 
 	checks->scope = scope;
-	for (struct promised_cursor held = {0}; promised_next(&w->spool, &held);) {
+	for (struct needed_cursor held = {0}; needed_next(&w->spool, &held);) {
 		struct stored_result *result = held.results;
 
-		if (scope >= CHECK_PROMISED || result->state == RESULT_SENT ||
+		if (scope >= CHECK_NEEDED || result->state == RESULT_SENT ||
 		    result->end == RESULTS_UNPACKED || result->receipt == RECEIPT_NEW ||
 		    held.ended_wall_us < cutoff_wall_us)
 			add_to_round(checks, held.attempt, result);
 		if (result->receipt == RECEIPT_NEW)
 			result->receipt = RECEIPT_REPORTED;
 	}
-	if (scope >= CHECK_PROMISED || cutoff_wall_us > 0)
-		add_output(w, scope >= CHECK_PROMISED ? UINT64_MAX : cutoff_wall_us);
+	if (scope >= CHECK_NEEDED || cutoff_wall_us > 0)
+		add_output(w, scope >= CHECK_NEEDED ? UINT64_MAX : cutoff_wall_us);
 	if (!has_needed_files(&w->spool))
 		checks->next_overdue_us = UINT64_MAX;
 	if (scope >= CHECK_STORED)
-		add_released(w);
-	if (scope >= CHECK_PROMISED)
-		checks->next_promised_us = w->now_us + PROMISED_INTERVAL_US;
+		add_cached(w);
+	if (scope >= CHECK_NEEDED)
+		checks->next_needed_us = w->now_us + NEEDED_INTERVAL_US;
 	if (checks->count == 0)
 		end_round(checks);
 }
@@ -267,7 +266,7 @@ static void follow_change(struct worker *w, struct outbox *outbox)
 	want_round(checks, CHECK_OVERDUE);
 	checks->next_overdue_us = min_u64(checks->next_overdue_us, w->now_us + OVERDUE_INTERVAL_US);
 	checks->next_change_us =
-		w->now_us + retained_outputs_count(&w->spool.promised) * PAUSE_PER_ARCHIVE_US;
+		w->now_us + retained_outputs_count(&w->spool.needed) * PAUSE_PER_ARCHIVE_US;
 	w->spool.results_changed = false;
 }
 
@@ -282,13 +281,13 @@ void result_checks_turn(struct worker *w, struct outbox *outbox)
 	report_if_empty(w, outbox);
 	if (checks->answer_due_us != 0 && w->now_us >= checks->answer_due_us) {
 		repeat_round(checks);
-		want_round(checks, CHECK_PROMISED); /* the lost frame may have had new receipts */
+		want_round(checks, CHECK_NEEDED); /* the lost frame may have had new receipts */
 	}
 	const bool is_due = w->now_us >= checks->next_overdue_us;
 
 	if (checks->scope == CHECK_NOTHING && (is_due || checks->wanted != CHECK_NOTHING)) {
 		want_round(checks,
-			   w->now_us >= checks->next_promised_us ? CHECK_PROMISED : CHECK_OVERDUE);
+			   w->now_us >= checks->next_needed_us ? CHECK_NEEDED : CHECK_OVERDUE);
 		if (is_due)
 			checks->next_overdue_us = w->now_us + OVERDUE_INTERVAL_US;
 		begin_round(w, checks->wanted, is_due);
@@ -317,38 +316,37 @@ uint64_t result_checks_deadline_us(const struct worker *w)
 /* A release would delete such files, and only a check tells the director that they are not packed. */
 static bool ignores_release(struct worker *w, const struct result_check *check, bool is_answer)
 {
-	struct promised_cursor held;
+	struct needed_cursor held;
 
-	return !is_answer && check->state == RESULT_RELEASED &&
-	       promised_find(&w->spool, check->attempt, &held) &&
+	return !is_answer && check->state == RESULT_CACHE &&
+	       needed_find(&w->spool, check->attempt, &held) &&
 	       held.results->end == RESULTS_UNPACKED;
 }
 
 /* The archive may have changed its state since the question. */
 static void apply_state(struct worker *w, const struct result_check *check, struct outbox *outbox)
 {
-	const enum result_state state = promised_state(&w->spool, check->attempt);
-	const bool is_promised = state == RESULT_PROMISED || state == RESULT_SENT;
-	const bool releases = check->state == RESULT_RELEASED && is_promised;
-	const bool deletes =
-		check->state == RESULT_NONE && (is_promised || state == RESULT_RELEASED);
+	const enum result_state state = needed_state(&w->spool, check->attempt);
+	const bool is_needed = state == RESULT_NEEDED || state == RESULT_SENT;
+	const bool releases = check->state == RESULT_CACHE && is_needed;
+	const bool deletes = check->state == RESULT_NONE && (is_needed || state == RESULT_CACHE);
 	/* UPGRADE_FROM(0.6.0): ignore `owner`. An answer that names it may only repeat the question. */
 	const bool keeps =
-		check->state == RESULT_PROMISED && state == RESULT_SENT && check->owner == 0;
+		check->state == RESULT_NEEDED && state == RESULT_SENT && check->owner == 0;
 
 	if (check->state == RESULT_NONE)
 		cached_directories_evict(&w->spool.directories, check->attempt, outbox);
 	if (check->state == RESULT_SENT)
-		promised_mark_received(&w->spool, check->attempt, outbox);
+		needed_mark_received(&w->spool, check->attempt, outbox);
 	if (releases || deletes || keeps) {
-		promised_set_state(&w->spool, check->attempt, check->state, outbox);
+		needed_set_state(&w->spool, check->attempt, check->state, outbox);
 		w->next_retention_us = 0;
 	}
 }
 
 static void apply_output_state(struct worker *w, const struct result_check *check)
 {
-	if (check->state != RESULT_RELEASED)
+	if (check->state != RESULT_CACHE)
 		return;
 	needed_output_release(&w->spool, check->attempt);
 	w->next_retention_us = 0;
@@ -376,20 +374,20 @@ void result_checks_handle_states(struct worker *w, const struct event *event, st
 		end_round(checks);
 }
 
-/* The director takes them as downloaded, so that their records promise nothing either. */
+/* The director takes them as downloaded, so that their records do not need them either. */
 void worker_release_results(struct worker *w, struct outbox *outbox)
 {
 	struct result_checks frame = {0};
 
 	while (frame.count < RELEASES_PER_REQUEST) {
-		struct promised_cursor oldest = {0};
+		struct needed_cursor oldest = {0};
 
-		if (!promised_next_unmoved(&w->spool, &oldest))
+		if (!needed_next_unmoved(&w->spool, &oldest))
 			break;
 		frame.items[frame.count++] = (struct result_check){.attempt = oldest.attempt,
 								   .state = RESULT_SENT,
 								   .owner = oldest.results->owner};
-		promised_release(&w->spool, &oldest, outbox);
+		needed_make_cache(&w->spool, &oldest, outbox);
 	}
 	if (frame.count > 0 && w->session.attached)
 		send_checks(w, &frame, outbox);

@@ -9,7 +9,7 @@ struct worker_result_checks {
 	struct result_room room; /* as the director knows it */
 	uint64_t free_bytes;     /* as last measured */
 	enum check_scope wanted; /* for the next round */
-	uint64_t next_overdue_us, next_promised_us;
+	uint64_t next_overdue_us, next_needed_us;
 	uint64_t next_change_us; /* no earlier round follows a change */
 	bool has_attached;       /* since the agent started */
 	/* The last round of moves in which it reported holding nothing. */
@@ -26,7 +26,7 @@ struct worker_result_checks {
 struct worker;
 
 void result_checks_fini(struct worker *w);
-/* No archive is promised, or about to be saved. */
+/* No archive is needed, or about to be saved. */
 bool result_checks_holds_nothing(const struct worker *w);
 void result_checks_attached(struct worker *w);
 void result_checks_handle_states(struct worker *w, const struct event *event,

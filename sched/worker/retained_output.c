@@ -9,12 +9,12 @@
 #include "core/base/state_table.h"
 
 static const unsigned allowed_next[RESULT_STATE_COUNT] = {
-	[RESULT_NONE] = STATE(RESULT_PROMISED),
-	[RESULT_PROMISED] = STATE(RESULT_SENT) | STATE(RESULT_RELEASED) | STATE(RESULT_NONE),
-	/* PROMISED again if the director has recorded the download, but still needs the archive */
-	[RESULT_SENT] = STATE(RESULT_PROMISED) | STATE(RESULT_RELEASED) | STATE(RESULT_NONE),
-	/* PROMISED again for a new dependent */
-	[RESULT_RELEASED] = STATE(RESULT_PROMISED) | STATE(RESULT_NONE),
+	[RESULT_NONE] = STATE(RESULT_NEEDED),
+	[RESULT_NEEDED] = STATE(RESULT_SENT) | STATE(RESULT_CACHE) | STATE(RESULT_NONE),
+	/* NEEDED again if the director has recorded the download, but still needs the archive */
+	[RESULT_SENT] = STATE(RESULT_NEEDED) | STATE(RESULT_CACHE) | STATE(RESULT_NONE),
+	/* NEEDED again for a new dependent */
+	[RESULT_CACHE] = STATE(RESULT_NEEDED) | STATE(RESULT_NONE),
 };
 
 void stored_result_move(struct stored_result *result, enum result_state next)

@@ -26,9 +26,9 @@ struct stored_result {
 /* The transition must be legal. */
 void stored_result_move(struct stored_result *result, enum result_state next);
 
-static inline bool stored_result_is_promised(const struct stored_result *result)
+static inline bool stored_result_is_needed(const struct stored_result *result)
 {
-	return result->state == RESULT_PROMISED || result->state == RESULT_SENT;
+	return result->state == RESULT_NEEDED || result->state == RESULT_SENT;
 }
 
 struct retained_output {

@@ -1,10 +1,10 @@
 /* Output retention: evicts the output of finished attempts when it exceeds the age or size limit,
- * or the disk runs low. Promised results, and held or needed output, are not evicted. */
+ * or the disk runs low. Needed results, and held or needed output, are not evicted. */
 #include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "sched/proto/files/disk_reserve.h"
 #include "sched/worker/internal.h"
-#include "sched/worker/unfetched.h"
+#include "sched/worker/needed_results.h"
 
 /* The longest time between checks, in case the wall clock steps. */
 #define RETENTION_INTERVAL_US UINT64_C(600000000)
@@ -49,7 +49,7 @@ static bool blocks_its_status(const struct spool_entry *entry)
 {
 	return entry->state == SPOOL_ACKED &&
 	       (entry->write_token != 0 || entry->status_due_us != UINT64_MAX) &&
-	       !stored_result_is_promised(&entry->results) && !entry->is_output_needed;
+	       !stored_result_is_needed(&entry->results) && !entry->is_output_needed;
 }
 
 /* Of the acknowledged attempts whose status file does not fit on the disk, delete the output of the
@@ -107,7 +107,7 @@ static uint64_t size_limit(const struct worker *w)
 
 	if (w->spool_max == 0 || spool_retained_bytes(&w->spool) <= w->spool_max)
 		return w->spool_max;
-	return w->spool_max + max_u64(promised_sum(&w->spool).bytes, share) - share;
+	return w->spool_max + max_u64(needed_sum(&w->spool).bytes, share) - share;
 }
 
 static uint64_t time_to_next_check_us(const struct worker *w)
@@ -156,15 +156,15 @@ bool worker_will_save_results(const struct worker *w)
 void worker_encode_results(const struct worker *w, struct buffer *out)
 {
 	struct held_results results = {.worker = w->self, .runs_hooks = hooks_are_running(w)};
-	AUTO_BUFFER states = BUFFER_INIT(PROMISED_MAX);
-	AUTO_BUFFER jobs = BUFFER_INIT(PROMISED_MAX * sizeof(struct id));
+	AUTO_BUFFER states = BUFFER_INIT(HELD_RESULTS_MAX);
+	AUTO_BUFFER jobs = BUFFER_INIT(HELD_RESULTS_MAX * sizeof(struct id));
 
 	memcpy(results.name, w->name, sizeof(results.name));
-	const struct promised_total usage = promised_list_unmoved(&w->spool, &jobs);
+	const struct needed_total usage = needed_list_unmoved(&w->spool, &jobs);
 
 	results.jobs = buffer_bytes(&jobs);
 	/* The size of files that could not be packed is not known, and 0 is not shown. */
-	results.bytes = id_is_none(promised_find_unpacked(&w->spool)) ? usage.bytes : 0;
+	results.bytes = id_is_none(needed_find_unpacked(&w->spool)) ? usage.bytes : 0;
 	results.unlisted = usage.count - (uint32_t)held_results_count(&results);
 	results.is_moving = moves_list_states(w, &states);
 	results.move_states = buffer_bytes(&states);

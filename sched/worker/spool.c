@@ -134,7 +134,7 @@ void spool_fini(struct spool *s)
 		free_entry(s->entries[i]);
 	free(s->entries);
 	evictable_outputs_fini(&s->evictable);
-	retained_outputs_fini(&s->promised);
+	retained_outputs_fini(&s->needed);
 	buffer_fini(&s->scratch);
 	*s = (struct spool){0};
 }
@@ -308,10 +308,10 @@ static void retain_output_only(struct spool *s, struct spool_entry *entry)
 					       .owner = entry->owner,
 					       .is_needed = entry->is_output_needed};
 
-	if (stored_result_is_promised(&entry->results) && s->is_loading)
-		retained_outputs_append(&s->promised, &output);
-	else if (stored_result_is_promised(&entry->results))
-		retained_outputs_add(&s->promised, &output);
+	if (stored_result_is_needed(&entry->results) && s->is_loading)
+		retained_outputs_append(&s->needed, &output);
+	else if (stored_result_is_needed(&entry->results))
+		retained_outputs_add(&s->needed, &output);
 	else
 		evictable_outputs_add(&s->evictable,
 				      failed || has_results ? OUTPUT_PREFERRED
@@ -349,14 +349,14 @@ uint64_t spool_retained_bytes(const struct spool *s)
 	for (uint32_t i = s->idle_count; i < s->count; i++)
 		if (is_finished(s->entries[i]) && !awaits_reader(s, s->entries[i]))
 			bytes += s->entries[i]->disk_bytes;
-	return bytes + s->evictable.bytes + s->promised.bytes;
+	return bytes + s->evictable.bytes + s->needed.bytes;
 }
 
 const struct retained_output *spool_find_retained(const struct spool *s, struct attempt attempt)
 {
 	const struct retained_output *found = evictable_outputs_find(&s->evictable, attempt);
 
-	return found ? found : retained_outputs_find(&s->promised, attempt);
+	return found ? found : retained_outputs_find(&s->needed, attempt);
 }
 
 static const struct retained_output *next_by_age(struct spool *s, uint64_t cutoff_wall_us)
@@ -404,7 +404,7 @@ static const struct retained_output *next_by_size(struct spool *s, uint64_t byte
 	for (uint32_t i = 0; i < s->count; i++) {
 		const struct spool_entry *entry = s->entries[i];
 
-		if (!is_finished(entry) || stored_result_is_promised(&entry->results) ||
+		if (!is_finished(entry) || stored_result_is_needed(&entry->results) ||
 		    awaits_reader(s, entry))
 			continue;
 		evictable_outputs_of(&s->evictable, entry->owner)->weight += entry->disk_bytes;
@@ -710,9 +710,9 @@ static enum err read_status(struct spool_loader *loader, struct spool_entry *ent
 	count_torn(loader, err);
 	if (entry->results.end == 0)
 		return err;
-	stored_result_move(&entry->results, RESULT_PROMISED);
-	if (read_file(loader, spool_path(entry->attempt, SPOOL_RELEASED_FILE).s) == OK)
-		stored_result_move(&entry->results, RESULT_RELEASED);
+	stored_result_move(&entry->results, RESULT_NEEDED);
+	if (read_file(loader, spool_path(entry->attempt, SPOOL_CACHE_FILE).s) == OK)
+		stored_result_move(&entry->results, RESULT_CACHE);
 	else if (read_file(loader, spool_path(entry->attempt, SPOOL_RECEIVED_FILE).s) == OK)
 		entry->results.receipt = RECEIPT_NEW;
 	return err;
@@ -793,7 +793,7 @@ enum err spool_load(struct spool *s, const struct disk_reader *disk, const uint8
 			fail_load(&loader, "spool", err);
 	}
 	sort_and_trim(s);
-	retained_outputs_sort(&s->promised);
+	retained_outputs_sort(&s->needed);
 	s->is_loading = false;
 	return loader.err;
 }

@@ -8,7 +8,7 @@
  *       out, err                 job output, written by the keeper
  *       out.index                output timestamps (sched/proto/exec/output_index.h)
  *       out.files                result files (sched/proto/files/job_files.h)
- *       released                 the result files may be evicted (unfetched.h)
+ *       released                 the result files may be evicted (needed_results.h)
  *       delivered                a client or dependent has read all of them
  *       work/                    private workdir, if the attempt has one
  *       unpacked/                what that was, if its files could not be packed, or as cache
@@ -44,7 +44,7 @@
 #include "sched/worker/retained_output.h"
 
 #define SPOOL_EPOCH_FILE    "spool/epoch"
-#define SPOOL_RELEASED_FILE "released"
+#define SPOOL_CACHE_FILE    "released"
 #define SPOOL_RECEIVED_FILE "delivered"
 /* Disk usage of an attempt without output: its directory, assignment and status. */
 #define SPOOL_DIRECTORY_OVERHEAD (UINT64_C(16) << 10)
@@ -236,9 +236,9 @@ struct spool {
 	/* Older attempts that have left the table. */
 	struct evictable_outputs evictable;
 	struct cached_directories directories;
-	struct retained_outputs promised;
+	struct retained_outputs needed;
 	bool has_unmeasured;        /* an entry may be `is_unmeasured` */
-	bool is_loading;            /* `promised` is not sorted yet */
+	bool is_loading;            /* `needed` is not sorted yet */
 	bool results_changed;       /* one has changed its state; cleared by result_checks.c */
 	struct fence highest_fence; /* the value on disk */
 	uint32_t torn_files;        /* damaged files found at startup */
@@ -275,7 +275,7 @@ const struct retained_output *spool_find_retained(const struct spool *s, struct 
  *
  * Finished entries beyond SPOOL_FINISHED_MAX leave the table, or are evicted if they have no output.
  * Output is evicted if it ended before `cutoff_wall_us`. If the total exceeds `bytes_max`
- * (0: unlimited), or there are too many records, the owner who has the most loses some. Promised
+ * (0: unlimited), or there are too many records, the owner who has the most loses some. Needed
  * results count towards the total, but not for their owner, and are not evicted. Output that a reader
  * holds, or that is needed, neither counts nor is evicted.
  *

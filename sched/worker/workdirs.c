@@ -2,7 +2,7 @@
  * private ones, and removes them. */
 #include "core/base/minmax.h"
 #include "sched/worker/internal.h"
-#include "sched/worker/unfetched.h"
+#include "sched/worker/needed_results.h"
 
 #define IDLE_REPORT_INTERVAL_US UINT64_C(60000000)
 #define TRIM_INTERVAL_US        (10 * SECOND_US)
@@ -82,7 +82,7 @@ void workdirs_trim_cache(struct worker *w, struct outbox *outbox)
 		return;
 	const uint64_t unused = w->spool_max - min_u64(w->spool_max, total - cached->bytes);
 	const uint64_t for_cache =
-		w->spool_max - min_u64(w->spool_max, promised_sum(&w->spool).bytes);
+		w->spool_max - min_u64(w->spool_max, needed_sum(&w->spool).bytes);
 	const uint64_t allowed = max_u64(unused, for_cache / 2);
 
 	if (cached->bytes > allowed)
@@ -134,8 +134,7 @@ void workdirs_handle_report_ack(struct worker *w, const struct report_ack *ack,
 		if (!id_equal(workdir->job, ack->attempt.job) || is_used(w, workdir))
 			continue;
 		if (workdir->has_unpacked)
-			workdir->has_unpacked =
-				promised_has_shared_unpacked(&w->spool, workdir->job);
+			workdir->has_unpacked = needed_has_shared_unpacked(&w->spool, workdir->job);
 		if (ack->release_workdir && workdir->run <= ack->attempt.number &&
 		    !workdir->has_unpacked)
 			remove_workdir(w, workdir, outbox);
@@ -202,7 +201,7 @@ static void load_workdir(void *context, const char *name)
 	struct workdir *workdir = workdir_table_add(&w->workdirs, job, run);
 
 	workdir->idle_since_us = 1;
-	workdir->has_unpacked = promised_has_shared_unpacked(&w->spool, job);
+	workdir->has_unpacked = needed_has_shared_unpacked(&w->spool, job);
 }
 
 enum err workdirs_load(struct worker *w, const struct disk_reader *disk)

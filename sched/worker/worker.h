@@ -156,7 +156,7 @@ bool worker_take_suspect_input(struct worker *w, struct job_files *out);
 void worker_encode_results(const struct worker *w, struct buffer *out);
 /* Count the ended attempts whose checkpoint the director has yet to copy. */
 uint32_t worker_pending_checkpoints(const struct worker *w);
-/* Have the promised results copied to the schedulers from now on, because the node leaves. */
+/* Have the needed results copied to the schedulers from now on, because the node leaves. */
 void worker_move_results(struct worker *w, uint64_t now_us);
 /* Whether it is worth waiting for that. */
 bool worker_is_moving_results(const struct worker *w, uint64_t now_us);
@@ -167,7 +167,7 @@ bool worker_will_save_results(const struct worker *w);
 void worker_retry_moves(struct worker *w, uint64_t now_us);
 /* The node stays after all. Call before the worker accepts jobs again. */
 void worker_cancel_leave(struct worker *w, uint64_t now_us);
-/* Let the limits evict some of the promised results. Repeat it for the rest. */
+/* Let the limits evict some of the needed results. Repeat it for the rest. */
 void worker_release_results(struct worker *w, struct outbox *outbox);
 
 /* Start or stop waiting for a director's announcement instead of repeating requests. Returns

@@ -186,7 +186,7 @@ static void check_drain(struct sim *s, const struct job *job)
 		copies += &s->host[i] != worker &&
 			  files_have(s->host[i].files, blob_id_path(&blob).s);
 	if (copies == 0 || !has_moved_all(worker) ||
-	    files_have(worker->files, spool_path(attempt, SPOOL_RELEASED_FILE).s))
+	    files_have(worker->files, spool_path(attempt, SPOOL_CACHE_FILE).s))
 		sim_break(s, "a drained worker has its results copied, and keeps them", "%u copies",
 			  copies);
 	administer(s, job->worker, WORKER_ACTION_ENABLE);
@@ -224,7 +224,7 @@ static void evict_and_retry(struct sim *s, const struct job *job)
 
 	(void)sim_run(s, s->now_us + 5 * SECOND_US);
 	if (!files_have(latest.worker->files, spool_path(latest.attempt, CHECKPOINT_FILE).s) ||
-	    files_have(latest.worker->files, spool_path(latest.attempt, SPOOL_RELEASED_FILE).s))
+	    files_have(latest.worker->files, spool_path(latest.attempt, SPOOL_CACHE_FILE).s))
 		sim_break(s, "a worker keeps the checkpoint of a job that can be retried",
 			  "attempt %u", latest.attempt.number);
 	for (struct host *h = s->host; h < s->host + SCHEDULERS; h++)

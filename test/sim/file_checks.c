@@ -452,7 +452,7 @@ static void check_release(struct sim *s, const struct job *job, const struct res
 {
 	const struct host *h = file_checks_find_host(s, source->worker);
 
-	if (!h || !files_have(h->files, spool_path(source->attempt, SPOOL_RELEASED_FILE).s))
+	if (!h || !files_have(h->files, spool_path(source->attempt, SPOOL_CACHE_FILE).s))
 		return;
 	if (!has_original(s, source->worker, source->attempt) || has_unrecorded_results(h, job))
 		return;

@@ -238,7 +238,7 @@ void archive_prefetch(const struct archive_fetcher *f, struct prefetch *prefetch
 	AUTO_BUFFER arguments = BUFFER_INIT(FILE_MESSAGE_MAX);
 	struct results_reader reader;
 
-	if (!source->keeps_promise || archive_fetcher_is_unreachable(f, source->worker))
+	if (!source->is_no_confirmation || archive_fetcher_is_unreachable(f, source->worker))
 		return;
 	results_reader_init(&reader, source, false);
 	accept_compression(&reader, f->c);

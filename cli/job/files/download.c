@@ -169,7 +169,7 @@ static bool deliver(void *context, const struct results_reader *reader, struct b
 static void count_released(struct downloader *d, uint32_t count)
 {
 	d->released += count;
-	result_losses_add_released(d->losses, count);
+	result_losses_add_cached(d->losses, count);
 }
 
 /* Count an archive of which nothing has arrived. Returns false if it is released: confirmed, and gone

@@ -243,7 +243,7 @@ static void fail_source(struct api_call *call, struct bytes why, bool is_out_of_
 			json_object_set_new(json_array_get(r->warnings, position), "never_saved",
 					    json_true());
 	} else {
-		result_losses_add_released(r->losses, 1);
+		result_losses_add_cached(r->losses, 1);
 	}
 	begin_source(call, r->source + 1);
 	continue_stream(call->x);
@@ -366,7 +366,7 @@ static void begin_page(struct api_call *call)
 		return;
 	}
 	result_losses_add_not_run(r->losses, r->page.not_run);
-	result_losses_add_released(r->losses, r->page.released);
+	result_losses_add_cached(r->losses, r->page.released);
 	begin_source(call, 0);
 	continue_stream(call->x);
 }

@@ -51,7 +51,7 @@ static void add_job(const struct director *d, struct results_page *page, const s
 		page->count++;
 	for (; source < &page->sources[page->count]; source++) {
 		choose_nodes(d, source);
-		source->keeps_promise = confirms;
+		source->is_no_confirmation = confirms;
 		source->worker_is_removed = id_is_none(source->copy_node) &&
 					    worker_table_is_removed(&d->workers, source->worker);
 		source->may_have_saved = confirms && !source->succeeded && job->results.bytes > 0;

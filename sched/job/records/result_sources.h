@@ -7,11 +7,11 @@
 struct result_source {
 	struct attempt attempt;
 	struct id worker;
-	bool succeeded;      /* otherwise it may have been killed before it saved any */
-	uint32_t index;      /* of an array element */
-	struct id copy_node; /* serves a copy, if the director knows of one */
-	bool was_lost;       /* set only beside the source of another attempt */
-	bool keeps_promise;  /* reading it must not count as a confirmation */
+	bool succeeded;          /* otherwise it may have been killed before it saved any */
+	uint32_t index;          /* of an array element */
+	struct id copy_node;     /* serves a copy, if the director knows of one */
+	bool was_lost;           /* set only beside the source of another attempt */
+	bool is_no_confirmation; /* reading it must not count as a confirmation */
 	/* Confirmed before the rest of its array. If it is gone, the rest can still be confirmed. */
 	bool was_confirmed;
 	bool worker_is_removed; /* and the director knows of no copy */
@@ -37,7 +37,7 @@ bool result_sources_find_unsaved(const struct job *job, struct result_source *ou
 /* A job that has a stored checkpoint and has not ended lists its interim results: the archive that it
  * would deliver if it ended without saving another. */
 bool result_sources_are_interim(const struct job *job);
-/* Whether they are interim, and no attempt has them unpacked. Only then are they promised. */
+/* Whether they are interim, and no attempt has them unpacked. Only then are they needed. */
 bool result_sources_await_attempt(const struct job *job);
 /* Whether the list has this worker's archive of the attempt. */
 bool result_sources_include(const struct job *job, struct attempt attempt, struct id worker);

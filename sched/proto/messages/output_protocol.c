@@ -18,7 +18,7 @@ CODEC_TABLE(request, output_request,
 	    FIELDS_IF_SET(FIELD_BOOL(results)),
 	    FIELDS_IF_SET(FIELD_ENUM(use, RESULTS_USE_COUNT)),
 	    FIELDS_IF_SET(FIELD_BOOL(was_damaged)),
-	    FIELDS_IF_SET(FIELD_U8(keeps_promise)),
+	    FIELDS_IF_SET(FIELD_U8(is_no_confirmation)),
 	    FIELDS_IF_SET(FIELD_BOOL(takes_compressed), FIELD_BOOL(is_remote)),
 	    FIELDS_IF_SET(FIELDS_OUTPUT_HOLD(hold)),
 	    ALLOW_TRAILING_BYTES);

@@ -19,10 +19,10 @@
 
 /* What reading an archive does to its state on the worker (sched/proto/results/result_checks.h). */
 enum results_use {
-	RESULTS_FETCH,   /* by a client: reading the end makes it SENT, without `keeps_promise` */
-	RESULTS_COPY,    /* nothing */
-	RESULTS_KEEP,    /* a dependent needs it: it is PROMISED again */
-	RESULTS_RELEASE, /* it is RELEASED */
+	RESULTS_FETCH, /* by a client: reading the end makes it SENT, without `is_no_confirmation` */
+	RESULTS_COPY,  /* nothing */
+	RESULTS_KEEP,  /* a dependent needs it: it is needed again */
+	RESULTS_RELEASE, /* it becomes cache */
 	RESULTS_USE_COUNT,
 };
 
@@ -35,10 +35,10 @@ struct output_request {
 	/* Read RESULTS_FILE in place of stdout, without waiting. A trailing field, if true. */
 	bool results;
 	enum results_use use;
-	bool was_damaged;      /* the last read of these results did not match its checksum */
-	uint8_t keeps_promise; /* 0 or 1 */
-	bool takes_compressed; /* results */
-	bool is_remote;        /* the reader is on another machine, even if the request is local */
+	bool was_damaged;           /* the last read of these results did not match its checksum */
+	uint8_t is_no_confirmation; /* 0 or 1 */
+	bool takes_compressed;      /* results */
+	bool is_remote; /* the reader is on another machine, even if the request is local */
 	struct output_hold hold;
 };
 

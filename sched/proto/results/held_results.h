@@ -9,7 +9,7 @@
 #include "core/base/pack.h"
 
 /* Of the jobs in one list. Wire format. */
-#define PROMISED_MAX              12000u
+#define HELD_RESULTS_MAX          12000u
 #define HELD_DEFINITIONS_TEXT_MAX 160u
 
 /* Wire format. */
@@ -24,7 +24,7 @@ enum leave_state {
 struct held_results {
 	struct id worker;
 	char name[NAME_MAX_LEN + 1];
-	struct bytes jobs; /* borrowed: up to PROMISED_MAX ids, oldest first */
+	struct bytes jobs; /* borrowed: up to HELD_RESULTS_MAX ids, oldest first */
 	uint64_t bytes;
 	uint32_t running; /* attempts that have not ended, and may save more */
 	bool is_moving;   /* it has move_states; see result_moves.h */

@@ -16,10 +16,10 @@
 
 /* Of an archive on its worker. Wire format. sched/worker/retained_output.c has the transitions. */
 enum result_state {
-	RESULT_NONE,     /* there is none, or its owner has deleted it */
-	RESULT_PROMISED, /* nothing evicts it */
-	RESULT_SENT,     /* likewise, but a client that cannot confirm has read all of it */
-	RESULT_RELEASED, /* it is evicted like output */
+	RESULT_NONE,   /* there is none, or its owner has deleted it */
+	RESULT_NEEDED, /* nothing evicts it */
+	RESULT_SENT,   /* likewise, but a client that cannot confirm has read all of it */
+	RESULT_CACHE,  /* it is evicted like output */
 	RESULT_STATE_COUNT,
 };
 
@@ -27,7 +27,7 @@ enum result_state {
 enum check_scope {
 	CHECK_NOTHING,
 	CHECK_OVERDUE, /* sent, unpacked, newly received, or older than output_keep_s */
-	CHECK_PROMISED,
+	CHECK_NEEDED,
 	CHECK_STORED,
 	CHECK_SCOPE_COUNT,
 };
@@ -52,7 +52,7 @@ struct result_checks {
 	/* From the worker. */
 	struct result_room room;
 	uint32_t keep_s;    /* its output_keep_s */
-	bool holds_nothing; /* no archive is promised, or about to be saved */
+	bool holds_nothing; /* no archive is needed, or about to be saved */
 	/* From the director. */
 	bool is_answer;
 	enum check_scope check_again;

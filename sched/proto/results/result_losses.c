@@ -365,7 +365,7 @@ void result_losses_add_not_run(struct result_losses *l, uint32_t element_count)
 	l->not_run_count += element_count;
 }
 
-void result_losses_add_released(struct result_losses *l, uint32_t archive_count)
+void result_losses_add_cached(struct result_losses *l, uint32_t archive_count)
 {
 	l->released_count += archive_count;
 }

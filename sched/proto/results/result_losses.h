@@ -64,6 +64,6 @@ void result_losses_add_failure(struct result_losses *losses);
 /* After the archives of each element of an array. */
 void result_losses_end_element(struct result_losses *losses, const char *element);
 void result_losses_add_not_run(struct result_losses *losses, uint32_t element_count);
-void result_losses_add_released(struct result_losses *losses, uint32_t archive_count);
+void result_losses_add_cached(struct result_losses *losses, uint32_t archive_count);
 /* After the last archive. */
 void result_losses_finish(struct result_losses *losses);

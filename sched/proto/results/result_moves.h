@@ -1,4 +1,4 @@
-/* Copies the promised results of a worker that is drained or leaves to the schedulers.
+/* Copies the needed results of a worker that is drained or leaves to the schedulers.
  *
  *     director --FRAME_MOVE_STATES, empty--> worker      repeated while the worker is draining
  *     worker   --FRAME_MOVE_REQUEST-------> director     repeated while it has such results

@@ -444,7 +444,7 @@ static void count_pruned(const struct director *d, const struct array_state *ele
 
 	progress->succeeded += entry->state == JOB_DONE;
 	progress->failed += entry->state != JOB_DONE;
-	array->results.released_count += results_are_released(d, entry);
+	array->results.released_count += results_are_settled(d, entry);
 	progress->cancelled_count += entry->state == JOB_CANCELLED;
 	if (entry->attempt > 0 && progress->started_us == 0)
 		progress->started_us = elements->started_us;
@@ -457,7 +457,7 @@ static bool may_overtake(const struct director *d, const struct job *array,
 {
 	if (array->spec.exec_options.files.download.len == 0 && !entry->has_checkpoint)
 		return true;
-	return results_are_released(d, entry);
+	return results_are_settled(d, entry);
 }
 
 /* Prune up to `max` of the oldest elements with this outcome. Behind a needed one, they must have ended

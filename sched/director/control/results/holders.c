@@ -26,10 +26,10 @@ static struct search begin_search(const struct director *d, const struct worker_
 {
 	struct search search = {.d = d,
 				.node = node,
-				.found = {.jobs = BUFFER_INIT(PROMISED_MAX * sizeof(struct id)),
-					  .states = BUFFER_INIT(PROMISED_MAX)}};
+				.found = {.jobs = BUFFER_INIT(HELD_RESULTS_MAX * sizeof(struct id)),
+					  .states = BUFFER_INIT(HELD_RESULTS_MAX)}};
 
-	id_map_init(&search.listed, PROMISED_MAX);
+	id_map_init(&search.listed, HELD_RESULTS_MAX);
 	return search;
 }
 
@@ -43,7 +43,7 @@ static void add_job(struct search *search, struct id job, enum move_state state)
 {
 	const uint8_t byte = (uint8_t)state;
 
-	if (state == MOVE_DONE || search->found.states.len == PROMISED_MAX)
+	if (state == MOVE_DONE || search->found.states.len == HELD_RESULTS_MAX)
 		return;
 	if (!id_is_none(job) && id_map_add(&search->listed, job, 0) == ERR_EXISTS)
 		return;
@@ -93,7 +93,7 @@ static struct id find_checkpoint(const struct director *d, const struct job_entr
 	return checkpoints_lacks_copy(d, &job) ? checkpoint_holder(&job) : id_none;
 }
 
-static bool has_promised_results(const struct director *d, const struct job_entry *entry)
+static bool has_needed_results(const struct director *d, const struct job_entry *entry)
 {
 	struct job job;
 
@@ -111,7 +111,7 @@ static enum move_state state_of_job(const struct search *search, const struct jo
 
 	if (!search->owner && id_equal(find_checkpoint(search->d, entry), search->node->id))
 		return MOVE_NO_QUOTA;
-	if (!has_promised_results(search->d, entry) || txn_read_job(search->d, entry, &job) != OK ||
+	if (!has_needed_results(search->d, entry) || txn_read_job(search->d, entry, &job) != OK ||
 	    job_is_array(&job))
 		return MOVE_DONE;
 	if (search->owner &&
@@ -130,7 +130,7 @@ static void search_worker(struct search *search)
 {
 	const struct job_order *order = &search->d->jobs.order;
 
-	for (uint32_t i = 0; i < order->count && search->found.states.len < PROMISED_MAX; i++) {
+	for (uint32_t i = 0; i < order->count && search->found.states.len < HELD_RESULTS_MAX; i++) {
 		const struct job_entry *entry = order->slots[i].entry;
 
 		if (entry)
@@ -147,7 +147,7 @@ static bool is_needed(const struct search *search, const struct file_user *user)
 		return search->wants_inputs;
 	const struct job_entry *entry = job_index_find(&search->d->jobs, user->job);
 
-	return entry && has_promised_results(search->d, entry);
+	return entry && has_needed_results(search->d, entry);
 }
 
 static void add_sole_file(void *context, const struct file_user *user, bool is_pending)
@@ -286,7 +286,7 @@ void holders_mark_workers(struct director *d)
 			continue;
 		if (entry->has_checkpoint_holder)
 			mark_worker(d, find_checkpoint(d, entry));
-		if (!job_index_as_array(&d->jobs, entry) && has_promised_results(d, entry))
+		if (!job_index_as_array(&d->jobs, entry) && has_needed_results(d, entry))
 			mark_sources(d, entry);
 	}
 }

@@ -55,7 +55,7 @@ static bool has_unpacked_in_shared_workdir(const struct job *job)
 }
 
 /* A step that packs the shared workdir saves what the earlier ones could not. The worker has the same
- * rule (sched/worker/unfetched.c). */
+ * rule (sched/worker/needed_results.c). */
 static void forget_packed_steps(struct job *job, uint32_t step)
 {
 	const struct step_result packed = step_results_at(job->step_results, step);

@@ -1,4 +1,4 @@
-/* Takes over the promised results of workers that are drained or leave. */
+/* Takes over the needed results of workers that are drained or leave. */
 #include "sched/director/control/results/result_moves.h"
 
 #include "sched/director/control/context.h"

@@ -40,7 +40,7 @@ enum results_fate results_fate(const struct director *d, const struct job_entry 
 	return fate;
 }
 
-bool results_are_released(const struct director *d, const struct job_entry *entry)
+bool results_are_settled(const struct director *d, const struct job_entry *entry)
 {
 	const enum results_fate fate = results_fate(d, entry);
 

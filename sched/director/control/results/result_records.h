@@ -20,4 +20,4 @@ static inline bool results_are_in_last_attempt(const struct job_entry *entry)
 /* That of its own record, or of its array's. Results are confirmed once the term of a read ends. */
 enum results_fate results_fate(const struct director *d, const struct job_entry *entry);
 /* They are confirmed or deleted. */
-bool results_are_released(const struct director *d, const struct job_entry *entry);
+bool results_are_settled(const struct director *d, const struct job_entry *entry);

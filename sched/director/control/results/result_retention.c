@@ -76,7 +76,7 @@ void result_retention_record_retry(const struct director *d, struct job *job)
 {
 	const struct job_entry *entry = job_index_find(&d->jobs, job->id);
 
-	if (entry && job->checkpoint.checked_attempt > 0 && results_are_released(d, entry))
+	if (entry && job->checkpoint.checked_attempt > 0 && results_are_settled(d, entry))
 		job->checkpoint.has_no_results = true;
 }
 
@@ -121,15 +121,15 @@ static enum result_state wanted_state(const struct director *d, const struct job
 		entry->replicate && fate != RESULTS_ABSENT && !result_copy_is_kept(d->map, attempt);
 
 	if (checkpoints_is_held_for(d, entry, attempt))
-		return RESULT_PROMISED;
+		return RESULT_NEEDED;
 	if (fate == RESULTS_DELETED)
 		return RESULT_NONE;
 	if (file_need(d, entry, FILE_RESULTS).for_dependent)
-		return RESULT_PROMISED;
+		return RESULT_NEEDED;
 	if (has_expired)
-		return RESULT_RELEASED;
-	return awaits_copy || (fate == RESULTS_UNCLAIMED && !was_sent) ? RESULT_PROMISED
-								       : RESULT_RELEASED;
+		return RESULT_CACHE;
+	return awaits_copy || (fate == RESULTS_UNCLAIMED && !was_sent) ? RESULT_NEEDED
+								       : RESULT_CACHE;
 }
 
 static bool may_have_released_source(const struct job *job, const struct result_source *sources,
@@ -149,7 +149,7 @@ static bool may_have_released_source(const struct job *job, const struct result_
  *  - for a drain, if the job then ends in the queue, or is resumed and saves nothing;
  *  - for that of a later step, if that step is then retried, and is lost or saves nothing;
  *  - for a later attempt that was lost, if its step is then skipped. */
-static void promise_released_archives(struct director *d, const struct job_entry *entry)
+static void keep_replaced_archives(struct director *d, const struct job_entry *entry)
 {
 	struct result_source sources[STEPS_MAX];
 	struct job job;
@@ -162,7 +162,7 @@ static void promise_released_archives(struct director *d, const struct job_entry
 	if (entry->has_steps && !may_have_released_source(&job, sources, count))
 		return;
 	for (uint32_t i = 0; i < count; i++)
-		if (wanted_state(d, entry, sources[i].attempt, false) == RESULT_PROMISED)
+		if (wanted_state(d, entry, sources[i].attempt, false) == RESULT_NEEDED)
 			keep_requests_send(d, &sources[i]);
 }
 
@@ -205,11 +205,11 @@ static enum result_state check_unpacked(struct director *d, const struct job_ent
 				  step->state == JOB_QUEUED || step->state == JOB_SCHEDULED);
 
 	if (runs_again || !file_is_needed(d, entry, FILE_UNPACKED))
-		return RESULT_RELEASED;
+		return RESULT_CACHE;
 	if (txn_read_job(d, entry, &job) != OK)
 		return check->state;
 	return unpacked_files_include(&job.results.unpacked, check->attempt.step) ? check->state
-										  : RESULT_RELEASED;
+										  : RESULT_CACHE;
 }
 
 /* --- Archives --- */
@@ -241,15 +241,15 @@ static enum result_state check_archive(struct director *d, const struct worker_e
 	struct job job;
 
 	if (!entry)
-		return RESULT_RELEASED;
+		return RESULT_CACHE;
 	if (check->is_unpacked && !checkpoints_is_held_for(d, entry, check->attempt))
 		return check_unpacked(d, entry, check);
 	if (!entry->ended)
-		return is_needless_checkpoint(d, entry, check->attempt) ? RESULT_RELEASED
+		return is_needless_checkpoint(d, entry, check->attempt) ? RESULT_CACHE
 									: check->state;
 	const enum results_fate fate = results_fate(d, entry);
 
-	if (fate == RESULTS_UNCLAIMED && check->state != RESULT_RELEASED &&
+	if (fate == RESULTS_UNCLAIMED && check->state != RESULT_CACHE &&
 	    result_retention_record_return(d, entry, check->attempt, worker->id))
 		return check->state;
 	/* Most checks are about a job's last attempt, and need not read its record. */
@@ -261,10 +261,10 @@ static enum result_state check_archive(struct director *d, const struct worker_e
 	if (!result_sources_include(&job, check->attempt, worker->id)) {
 		/* A later attempt or step has replaced it. The worker may have been away when the
 		 * job ended. */
-		if (check->state != RESULT_RELEASED)
-			promise_released_archives(d, entry);
+		if (check->state != RESULT_CACHE)
+			keep_replaced_archives(d, entry);
 		return checkpoints_is_held_for(d, entry, check->attempt) ? check->state
-									 : RESULT_RELEASED;
+									 : RESULT_CACHE;
 	}
 	if (fate != RESULTS_UNCLAIMED)
 		return wanted_state(d, entry, check->attempt, was_sent);
@@ -277,7 +277,7 @@ static enum result_state check_archive(struct director *d, const struct worker_e
 	const enum result_state next = wanted_state(d, entry, check->attempt, was_sent);
 
 	/* Only the worker knows of this download. */
-	return next == RESULT_PROMISED ? check->state : next;
+	return next == RESULT_NEEDED ? check->state : next;
 }
 
 /* The record of a job with one step accounts only for the last attempt's output. */
@@ -286,13 +286,12 @@ static enum result_state check_output(const struct director *d, const struct res
 	const struct job_entry *entry = job_index_find(&d->jobs, check->attempt.job);
 
 	if (!entry)
-		return RESULT_RELEASED;
+		return RESULT_CACHE;
 	if (!job_entry_is_committed(entry))
 		return check->state;
 	const bool is_replaced = !entry->has_steps && check->attempt.number < entry->attempt;
 
-	return !is_replaced && file_is_needed(d, entry, FILE_OUTPUT) ? check->state
-								     : RESULT_RELEASED;
+	return !is_replaced && file_is_needed(d, entry, FILE_OUTPUT) ? check->state : RESULT_CACHE;
 }
 
 static void send_states(struct director *d, const struct worker_entry *worker,
@@ -306,7 +305,7 @@ static void send_states(struct director *d, const struct worker_entry *worker,
 static void log_if_expired(struct director *d, const struct result_check *check,
 			   enum result_state next)
 {
-	if (check->is_output || check->state != RESULT_PROMISED || next != RESULT_RELEASED)
+	if (check->is_output || check->state != RESULT_NEEDED || next != RESULT_CACHE)
 		return;
 	const struct job_entry *entry = job_index_find(&d->jobs, check->attempt.job);
 
@@ -345,7 +344,7 @@ void result_retention_handle_checks(struct director *d, const struct event *even
 					    .is_output = check->is_output};
 
 		log_if_expired(d, check, next.state);
-		if (next.state == RESULT_PROMISED && check->was_received)
+		if (next.state == RESULT_NEEDED && check->was_received)
 			note_receipt(d, check);
 		if (next.state != check->state)
 			answer.items[answer.count++] = next;
@@ -360,7 +359,7 @@ static void notify_source(struct director *d, const struct job_entry *entry,
 	const struct worker_entry *worker = worker_table_find(&d->workers, source->worker);
 	const enum result_state state = wanted_state(d, entry, source->attempt, false);
 
-	if (!worker || !worker_entry_is_accepted(worker) || state == RESULT_PROMISED)
+	if (!worker || !worker_entry_is_accepted(worker) || state == RESULT_NEEDED)
 		return;
 	send_states(d, worker,
 		    &(struct result_checks){
@@ -379,7 +378,7 @@ static void release_checkpoints(struct director *d, const struct job_entry *entr
 			worker_table_find(&d->workers, attempts[i].worker);
 		const struct result_check release = {
 			.attempt = {.job = job.id, .number = attempts[i].number},
-			.state = RESULT_RELEASED};
+			.state = RESULT_CACHE};
 
 		if (worker && worker_entry_is_accepted(worker) &&
 		    is_needless_checkpoint(d, entry, release.attempt))
@@ -426,7 +425,7 @@ void result_retention_notify(struct director *d, struct id job)
 	} else if (results_element_count(array) > NOTIFIED_ELEMENTS_MAX ||
 		   array->last_output_us > 0) {
 		notify_all_workers(d, entry->results_fate == RESULTS_DELETED ? CHECK_STORED
-									     : CHECK_PROMISED);
+									     : CHECK_NEEDED);
 	} else {
 		for (uint32_t i = 0; i < RESULTS_ELEMENT_LISTS; i++)
 			for (entry = job_list_first(results_element_list(array, i)); entry;
@@ -454,7 +453,7 @@ void result_retention_job_committed(struct director *d, const struct job_entry *
 {
 	struct result_retention_state *state = d->result_retention;
 
-	promise_released_archives(d, entry);
+	keep_replaced_archives(d, entry);
 	if (entry->had_checkpoint_holder)
 		notify_job(d, entry);
 	if (!entry->has_inputs || !entry->ended || job_index_parent_array(&d->jobs, entry))
@@ -613,7 +612,7 @@ bool result_retention_uses_quota(const struct director *d, const struct job_entr
 	if (results_fate(d, entry) == RESULTS_ABSENT)
 		return false;
 	return file_need(d, entry, FILE_RESULTS).for_owner ||
-	       wanted_state(d, entry, job_entry_attempt(entry), false) == RESULT_PROMISED;
+	       wanted_state(d, entry, job_entry_attempt(entry), false) == RESULT_NEEDED;
 }
 
 struct places {

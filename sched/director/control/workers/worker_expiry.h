@@ -4,9 +4,8 @@
  * over. A quick restart therefore writes nothing. The absence is in the worker's record, because
  * a later director may never have seen the worker in gossip.
  *
- * A worker with assigned or pinned jobs, or a disabled one that is not replaced, does not expire. While
- * it has the only copy of a promised result, it may be absent for that result's output_keep_s. The
- * promise itself would be no limit: it lasts while an array or a dependent waits for this worker.
+ * A worker with assigned or pinned jobs, or a disabled one that is not replaced, does not expire.
+ * Neither does one that has the only copy of a needed file.
  * A worker that has expired just registers again if it returns. */
 #pragma once
 

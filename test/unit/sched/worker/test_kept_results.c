@@ -6,7 +6,7 @@
 
 #include <cmocka.h>
 
-#include "sched/worker/unfetched.h"
+#include "sched/worker/needed_results.h"
 
 #define END 5000u
 
@@ -28,18 +28,18 @@ static void kept_results_survive_pressure(void **state)
 		&(struct retained_output){.attempt = other, .ended_wall_us = 20, .bytes = END});
 	const struct output_request keep = {.attempt = kept, .offset = {END}, .use = RESULTS_KEEP};
 
-	promised_handle_read(&s, &keep, 1, outbox);
+	needed_handle_read(&s, &keep, 1, outbox);
 	assert_true(spool_evict_next(&s, 0, 1, UINT64_MAX, &evicted) &&
 		    attempt_equal(evicted, other));
 	assert_false(spool_evict_next(&s, 0, 1, UINT64_MAX, &evicted));
 	const struct output_request footer = {.attempt = kept, .offset = {END + 1024}};
 
-	promised_handle_read(&s, &footer, 16, outbox);
-	assert_int_equal(promised_state(&s, kept), RESULT_PROMISED);
-	promised_handle_read(&s, &(struct output_request){.attempt = kept}, END, outbox);
-	assert_int_equal(promised_state(&s, kept), RESULT_SENT);
+	needed_handle_read(&s, &footer, 16, outbox);
+	assert_int_equal(needed_state(&s, kept), RESULT_NEEDED);
+	needed_handle_read(&s, &(struct output_request){.attempt = kept}, END, outbox);
+	assert_int_equal(needed_state(&s, kept), RESULT_SENT);
 	assert_false(spool_evict_next(&s, 0, 1, UINT64_MAX, &evicted));
-	promised_set_state(&s, kept, RESULT_RELEASED, outbox);
+	needed_set_state(&s, kept, RESULT_CACHE, outbox);
 	assert_true(spool_evict_next(&s, 0, 1, UINT64_MAX, &evicted) &&
 		    attempt_equal(evicted, kept));
 	spool_fini(&s);
@@ -58,7 +58,7 @@ static uint64_t end_time_at(uint64_t wall_us)
 	evictable_outputs_add(&s.evictable, OUTPUT_PLAIN,
 			      &(struct retained_output){.attempt = {.job = {{1}}, .number = 1},
 							.ended_wall_us = 900});
-	promised_keep_order(&s, &entry, wall_us);
+	needed_keep_order(&s, &entry, wall_us);
 	spool_fini(&s);
 	assert_int_equal(entry.ended_wall_us - entry.started_wall_us, 10);
 	return entry.ended_wall_us;

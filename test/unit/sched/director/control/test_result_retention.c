@@ -187,7 +187,7 @@ static void observe_keep_requests(struct world *w)
 }
 
 /* The worker has released the first step's archive for that of the second step's first attempt. */
-static void a_lost_retry_promises_the_previous_step_again(void **state)
+static void a_lost_retry_keeps_the_previous_step_again(void **state)
 {
 	struct world *w = *state;
 	struct fake *worker = &w->worker[0];
@@ -211,9 +211,9 @@ static void a_lost_retry_promises_the_previous_step_again(void **state)
 	assert_int_equal(look(w, job).state, JOB_FAILED);
 	assert_true(attempt_equal(kept, previous));
 
-	/* A worker that has missed the request checks its promised archives when it attaches. */
+	/* A worker that has missed the request checks its needed archives when it attaches. */
 	const struct result_checks checks = {
-		.count = 1, .items = {{.attempt = failed, .state = RESULT_PROMISED}}};
+		.count = 1, .items = {{.attempt = failed, .state = RESULT_NEEDED}}};
 	struct buffer frame = BUFFER_INIT(FRAME_MAX);
 
 	kept = (struct attempt){0};
@@ -245,7 +245,7 @@ int main(void)
 			close_world),
 		cmocka_unit_test_setup_teardown(a_retry_keeps_the_copy_of_a_step_that_has_succeeded,
 						open_world, close_world),
-		cmocka_unit_test_setup_teardown(a_lost_retry_promises_the_previous_step_again,
+		cmocka_unit_test_setup_teardown(a_lost_retry_keeps_the_previous_step_again,
 						open_world, close_world),
 		cmocka_unit_test(an_attempt_does_not_inherit_the_report_of_the_last)};
 

@@ -191,7 +191,7 @@ static void received_results_count_only_while_they_exceed_the_free_space(void **
 	struct world *w = *state;
 	const struct result_check check = {
 		.attempt = {.job = save(w, ALICE, SPOOL_MAX), .number = 1},
-		.state = RESULT_PROMISED,
+		.state = RESULT_NEEDED,
 		.was_received = true};
 
 	assert_true(has_to_wait(w, ALICE));

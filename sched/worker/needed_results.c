@@ -1,5 +1,5 @@
 /* The states of result archives. */
-#include "sched/worker/unfetched.h"
+#include "sched/worker/needed_results.h"
 
 #include "core/base/bytes_ops.h"
 #include "core/base/minmax.h"
@@ -15,21 +15,21 @@
 static void change_state(struct spool *s, struct attempt attempt, struct stored_result *result,
 			 enum result_state next, struct outbox *outbox)
 {
-	const bool was_promised = stored_result_is_promised(result);
+	const bool was_needed = stored_result_is_needed(result);
 
 	stored_result_move(result, next);
 	s->results_changed = true;
 	const bool drops_unpacked =
-		result->end == RESULTS_UNPACKED && !stored_result_is_promised(result);
+		result->end == RESULTS_UNPACKED && !stored_result_is_needed(result);
 
 	if (next == RESULT_NONE || drops_unpacked)
 		outbox_remove_lazy(outbox, spool_path(attempt, RESULTS_FILE).s);
 	if (drops_unpacked)
 		outbox_remove_lazy(outbox, spool_path(attempt, UNPACKED_DIRECTORY).s);
-	if (was_promised && !stored_result_is_promised(result))
-		outbox_put_lazy(outbox, spool_path(attempt, SPOOL_RELEASED_FILE).s, BYTES("\n"), 0);
-	else if (!was_promised && stored_result_is_promised(result))
-		outbox_remove_lazy(outbox, spool_path(attempt, SPOOL_RELEASED_FILE).s);
+	if (was_needed && !stored_result_is_needed(result))
+		outbox_put_lazy(outbox, spool_path(attempt, SPOOL_CACHE_FILE).s, BYTES("\n"), 0);
+	else if (!was_needed && stored_result_is_needed(result))
+		outbox_remove_lazy(outbox, spool_path(attempt, SPOOL_CACHE_FILE).s);
 }
 
 static uint64_t bytes_without_results(uint64_t bytes, uint64_t output_size)
@@ -40,10 +40,10 @@ static uint64_t bytes_without_results(uint64_t bytes, uint64_t output_size)
 /* Remove the attempt from whichever queue has it. */
 static bool take_retained(struct spool *s, struct attempt attempt, struct retained_output *out)
 {
-	const struct retained_output *found = retained_outputs_find(&s->promised, attempt);
+	const struct retained_output *found = retained_outputs_find(&s->needed, attempt);
 
 	if (found) {
-		*out = retained_outputs_take(&s->promised, found);
+		*out = retained_outputs_take(&s->needed, found);
 		return true;
 	}
 	found = evictable_outputs_find(&s->evictable, attempt);
@@ -52,7 +52,7 @@ static bool take_retained(struct spool *s, struct attempt attempt, struct retain
 	return found != NULL;
 }
 
-enum result_state promised_state(struct spool *s, struct attempt attempt)
+enum result_state needed_state(struct spool *s, struct attempt attempt)
 {
 	const struct spool_entry *entry = spool_find(s, attempt);
 
@@ -63,8 +63,8 @@ enum result_state promised_state(struct spool *s, struct attempt attempt)
 	return output ? output->results.state : RESULT_NONE;
 }
 
-void promised_set_state(struct spool *s, struct attempt attempt, enum result_state next,
-			struct outbox *outbox)
+void needed_set_state(struct spool *s, struct attempt attempt, enum result_state next,
+		      struct outbox *outbox)
 {
 	struct spool_entry *entry = spool_find(s, attempt);
 	struct retained_output output;
@@ -86,15 +86,15 @@ void promised_set_state(struct spool *s, struct attempt attempt, enum result_sta
 	if (next == RESULT_NONE)
 		output.bytes = bytes_without_results(output.bytes, output.size[STREAM_OUT] +
 									   output.size[STREAM_ERR]);
-	if (stored_result_is_promised(&output.results))
-		retained_outputs_add(&s->promised, &output);
+	if (stored_result_is_needed(&output.results))
+		retained_outputs_add(&s->needed, &output);
 	else
 		evictable_outputs_add(&s->evictable, OUTPUT_PREFERRED, &output);
 }
 
-void promised_release(struct spool *s, const struct promised_cursor *held, struct outbox *outbox)
+void needed_make_cache(struct spool *s, const struct needed_cursor *held, struct outbox *outbox)
 {
-	promised_set_state(s, held->attempt, RESULT_RELEASED, outbox);
+	needed_set_state(s, held->attempt, RESULT_CACHE, outbox);
 }
 
 /* --- Admission --- */
@@ -127,11 +127,11 @@ static void release_superseded(struct spool *s, const struct spool_entry *entry,
 		return;
 	if (!entry->results.shared && began_from_checkpoint(entry))
 		return;
-	for (struct promised_cursor held = {0}; promised_next(s, &held);) {
+	for (struct needed_cursor held = {0}; needed_next(s, &held);) {
 		if (!supersedes(entry, held.attempt, *held.results, held.ended_wall_us))
 			continue;
-		promised_release(s, &held, outbox);
-		held = (struct promised_cursor){0}; /* a release invalidates it */
+		needed_make_cache(s, &held, outbox);
+		held = (struct needed_cursor){0}; /* a release invalidates it */
 	}
 }
 
@@ -163,7 +163,7 @@ static void move_behind_queue(struct spool_entry *entry, const struct retained_o
 	}
 }
 
-void promised_keep_order(const struct spool *s, struct spool_entry *entry, uint64_t wall_us)
+void needed_keep_order(const struct spool *s, struct spool_entry *entry, uint64_t wall_us)
 {
 	const struct retained_outputs *queue;
 
@@ -174,10 +174,10 @@ void promised_keep_order(const struct spool *s, struct spool_entry *entry, uint6
 			move_behind(entry, s->entries[i]->attempt, s->entries[i]->ended_wall_us);
 	for (uint32_t i = 0; (queue = evictable_outputs_queue(&s->evictable, i)); i++)
 		move_behind_queue(entry, queue, wall_us);
-	move_behind_queue(entry, &s->promised, wall_us);
+	move_behind_queue(entry, &s->needed, wall_us);
 }
 
-void promised_add(struct spool *s, struct spool_entry *entry, struct bytes header)
+void needed_add(struct spool *s, struct spool_entry *entry, struct bytes header)
 {
 	const uint64_t size = results_archive_size(header);
 
@@ -187,50 +187,50 @@ void promised_add(struct spool *s, struct spool_entry *entry, struct bytes heade
 	/* Of all but the first archive, a client reads only the files that were not uploaded. */
 	entry->results.end =
 		RESULTS_HEADER_SIZE + min_u64(get_u64(header.data + RESULTS_CHANGED_OFFSET), size);
-	stored_result_move(&entry->results, RESULT_PROMISED);
+	stored_result_move(&entry->results, RESULT_NEEDED);
 	s->results_changed = true;
 }
 
-void promised_add_unpacked(struct spool *s, struct spool_entry *entry)
+void needed_add_unpacked(struct spool *s, struct spool_entry *entry)
 {
 	entry->results.end = RESULTS_UNPACKED;
-	stored_result_move(&entry->results, RESULT_PROMISED);
+	stored_result_move(&entry->results, RESULT_NEEDED);
 	s->results_changed = true;
 }
 
-struct id promised_find_unpacked(const struct spool *s)
+struct id needed_find_unpacked(const struct spool *s)
 {
-	for (struct promised_cursor held = {0}; promised_next(s, &held);)
+	for (struct needed_cursor held = {0}; needed_next(s, &held);)
 		if (held.results->end == RESULTS_UNPACKED)
 			return held.attempt.job;
 	return id_none;
 }
 
-bool promised_has_shared_unpacked(const struct spool *s, struct id job)
+bool needed_has_shared_unpacked(const struct spool *s, struct id job)
 {
-	for (struct promised_cursor held = {0}; promised_next(s, &held);)
+	for (struct needed_cursor held = {0}; needed_next(s, &held);)
 		if (held.results->end == RESULTS_UNPACKED && held.results->shared &&
 		    id_equal(held.attempt.job, job))
 			return true;
 	return false;
 }
 
-void promised_add_checkpoint(struct spool *s, struct spool_entry *entry, struct outbox *outbox)
+void needed_add_checkpoint(struct spool *s, struct spool_entry *entry, struct outbox *outbox)
 {
-	if (stored_result_is_promised(&entry->results))
+	if (stored_result_is_needed(&entry->results))
 		return;
 	if (entry->results.end == 0)
-		entry->results.end = UINT64_MAX; /* the status records a promise by a nonzero end */
-	change_state(s, entry->attempt, &entry->results, RESULT_PROMISED, outbox);
+		entry->results.end = UINT64_MAX; /* the status records the need by a nonzero end */
+	change_state(s, entry->attempt, &entry->results, RESULT_NEEDED, outbox);
 }
 
-void promised_admit(struct spool *s, struct spool_entry *entry, struct bytes header,
-		    struct outbox *outbox)
+void needed_admit(struct spool *s, struct spool_entry *entry, struct bytes header,
+		  struct outbox *outbox)
 {
 	if (results_archive_size(header) == 0)
 		return;
 	release_superseded(s, entry, outbox);
-	promised_add(s, entry, header);
+	needed_add(s, entry, header);
 }
 
 /* --- Reads --- */
@@ -242,8 +242,8 @@ static void keep_for_dependent(struct spool *s, struct attempt attempt, uint64_t
 	struct retained_output output;
 
 	if (entry && entry->state <= SPOOL_CLOSING)
-		return; /* a restarted agent has yet to learn its end, and promises it then */
-	if (end == 0 && promised_state(s, attempt) == RESULT_NONE)
+		return; /* a restarted agent has yet to learn its end, and keeps it then */
+	if (end == 0 && needed_state(s, attempt) == RESULT_NONE)
 		return; /* neither side knows where the archive ends */
 	if (!entry && !take_retained(s, attempt, &output))
 		return;
@@ -253,23 +253,23 @@ static void keep_for_dependent(struct spool *s, struct attempt attempt, uint64_t
 		result->move_state = MOVE_PENDING;
 	if (result->state == RESULT_NONE)
 		result->end = end;
-	if (result->state == RESULT_NONE || result->state == RESULT_RELEASED)
-		change_state(s, attempt, result, RESULT_PROMISED, outbox);
+	if (result->state == RESULT_NONE || result->state == RESULT_CACHE)
+		change_state(s, attempt, result, RESULT_NEEDED, outbox);
 	if (!entry)
-		retained_outputs_add(&s->promised, &output);
+		retained_outputs_add(&s->needed, &output);
 }
 
-/* NULL unless the attempt's archive is promised. */
-static struct stored_result *find_promised_result(struct spool *s, struct attempt attempt)
+/* NULL unless the attempt's archive is needed. */
+static struct stored_result *find_needed_result(struct spool *s, struct attempt attempt)
 {
-	struct promised_cursor held;
+	struct needed_cursor held;
 
-	return promised_find(s, attempt, &held) ? held.results : NULL;
+	return needed_find(s, attempt, &held) ? held.results : NULL;
 }
 
-void promised_mark_received(struct spool *s, struct attempt attempt, struct outbox *outbox)
+void needed_mark_received(struct spool *s, struct attempt attempt, struct outbox *outbox)
 {
-	struct stored_result *result = find_promised_result(s, attempt);
+	struct stored_result *result = find_needed_result(s, attempt);
 
 	if (!result || result->receipt != RECEIPT_NONE)
 		return;
@@ -282,34 +282,34 @@ static void handle_download(struct spool *s, const struct output_request *reques
 			    struct outbox *outbox)
 {
 	const uint64_t offset = request->offset[STREAM_OUT];
-	struct stored_result *result = find_promised_result(s, request->attempt);
+	struct stored_result *result = find_needed_result(s, request->attempt);
 	/* The footer, which a client reads early, lies beyond the end. */
 	const bool has_end = result && offset <= result->end && offset + len >= result->end;
 
 	if (!has_end)
 		return;
-	promised_mark_received(s, request->attempt, outbox);
-	if (result->state == RESULT_PROMISED && !request->keeps_promise)
-		promised_set_state(s, request->attempt, RESULT_SENT, outbox);
+	needed_mark_received(s, request->attempt, outbox);
+	if (result->state == RESULT_NEEDED && !request->is_no_confirmation)
+		needed_set_state(s, request->attempt, RESULT_SENT, outbox);
 }
 
-void promised_handle_read(struct spool *s, const struct output_request *request, size_t len,
-			  struct outbox *outbox)
+void needed_handle_read(struct spool *s, const struct output_request *request, size_t len,
+			struct outbox *outbox)
 {
-	struct promised_cursor held;
+	struct needed_cursor held;
 
 	/* UPGRADE_FROM(0.6.0): ignore RESULTS_RELEASE, which only its director sends. */
 	if (request->use == RESULTS_KEEP)
 		keep_for_dependent(s, request->attempt, request->offset[STREAM_OUT], outbox);
-	else if (request->use == RESULTS_RELEASE && promised_find(s, request->attempt, &held))
-		promised_release(s, &held, outbox);
+	else if (request->use == RESULTS_RELEASE && needed_find(s, request->attempt, &held))
+		needed_make_cache(s, &held, outbox);
 	else if (request->use == RESULTS_FETCH)
 		handle_download(s, request, len, outbox);
 }
 
 /* --- Iteration --- */
 
-static void read_output(struct promised_cursor *cursor, const struct retained_output *output)
+static void read_output(struct needed_cursor *cursor, const struct retained_output *output)
 {
 	cursor->attempt = output->attempt;
 	cursor->ended_wall_us = output->ended_wall_us;
@@ -317,10 +317,10 @@ static void read_output(struct promised_cursor *cursor, const struct retained_ou
 	cursor->results = (struct stored_result *)&output->results;
 }
 
-/* Returns false unless its archive is promised. */
-static bool read_entry(struct promised_cursor *cursor, struct spool_entry *entry)
+/* Returns false unless its archive is needed. */
+static bool read_entry(struct needed_cursor *cursor, struct spool_entry *entry)
 {
-	if (!stored_result_is_promised(&entry->results))
+	if (!stored_result_is_needed(&entry->results))
 		return false;
 	cursor->attempt = entry->attempt;
 	cursor->ended_wall_us = entry->ended_wall_us;
@@ -329,24 +329,24 @@ static bool read_entry(struct promised_cursor *cursor, struct spool_entry *entry
 	return true;
 }
 
-bool promised_find(struct spool *s, struct attempt attempt, struct promised_cursor *out)
+bool needed_find(struct spool *s, struct attempt attempt, struct needed_cursor *out)
 {
 	struct spool_entry *entry = spool_find(s, attempt);
 
-	*out = (struct promised_cursor){0};
+	*out = (struct needed_cursor){0};
 	if (entry)
 		return read_entry(out, entry);
-	const struct retained_output *output = retained_outputs_find(&s->promised, attempt);
+	const struct retained_output *output = retained_outputs_find(&s->needed, attempt);
 
 	if (output)
 		read_output(out, output);
 	return output != NULL;
 }
 
-bool promised_next(const struct spool *s, struct promised_cursor *cursor)
+bool needed_next(const struct spool *s, struct needed_cursor *cursor)
 {
-	if (cursor->queue_index < retained_outputs_count(&s->promised)) {
-		read_output(cursor, retained_outputs_at(&s->promised, cursor->queue_index++));
+	if (cursor->queue_index < retained_outputs_count(&s->needed)) {
+		read_output(cursor, retained_outputs_at(&s->needed, cursor->queue_index++));
 		return true;
 	}
 	while (cursor->table_index < s->count)
@@ -355,31 +355,31 @@ bool promised_next(const struct spool *s, struct promised_cursor *cursor)
 	return false;
 }
 
-bool promised_next_unmoved(const struct spool *s, struct promised_cursor *cursor)
+bool needed_next_unmoved(const struct spool *s, struct needed_cursor *cursor)
 {
-	while (promised_next(s, cursor))
+	while (needed_next(s, cursor))
 		if (cursor->results->move_state != MOVE_DONE)
 			return true;
 	return false;
 }
 
-struct promised_total promised_sum(const struct spool *s)
+struct needed_total needed_sum(const struct spool *s)
 {
-	struct promised_total total = {s->promised.bytes, retained_outputs_count(&s->promised)};
+	struct needed_total total = {s->needed.bytes, retained_outputs_count(&s->needed)};
 
-	for (struct promised_cursor held = {.queue_index = total.count}; promised_next(s, &held);) {
+	for (struct needed_cursor held = {.queue_index = total.count}; needed_next(s, &held);) {
 		total.bytes += held.disk_bytes;
 		total.count++;
 	}
 	return total;
 }
 
-struct promised_total promised_list_unmoved(const struct spool *s, struct buffer *jobs)
+struct needed_total needed_list_unmoved(const struct spool *s, struct buffer *jobs)
 {
-	struct promised_total total = {0};
+	struct needed_total total = {0};
 
-	for (struct promised_cursor held = {0}; promised_next_unmoved(s, &held);) {
-		if (total.count < PROMISED_MAX)
+	for (struct needed_cursor held = {0}; needed_next_unmoved(s, &held);) {
+		if (total.count < HELD_RESULTS_MAX)
 			buffer_must_append(jobs, bytes_of(&held.attempt.job, sizeof(struct id)));
 		total.bytes += held.disk_bytes;
 		total.count++;
