@@ -706,10 +706,20 @@ static int download_merged(struct downloader *d, const char *job)
 	const bool may_have_released =
 		has_stage && d->released > 0 && download_stage_has_unlisted(&stage);
 
-	if (d->is_complete && !d->may_lack_versions && !may_have_released)
+	if (may_have_released) {
+		fail(EXIT_ERROR,
+		     "%s/" STAGE_ARCHIVES_FILE
+		     " keeps the files of elements that its index does not list, "
+		     "and that the cluster may no longer have; `tar -x --backup=numbered` unpacks "
+		     "them",
+		     stage.path);
+		d->is_complete = false;
+		code = code == EXIT_OK ? EXIT_ERROR : code;
+	} else if (d->is_complete && !d->may_lack_versions) {
 		download_stage_remove(&stage);
-	else if (has_stage)
+	} else if (has_stage) {
 		download_stage_mention(stage.array);
+	}
 	download_stage_close(&stage);
 	archive_fetcher_fini(&fetcher);
 	d->fetcher = NULL;

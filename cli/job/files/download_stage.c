@@ -74,15 +74,14 @@ static int open_file(const struct download_stage *stage, const char *name, int f
 	return openat(stage->directory_fd, name, flags | O_NOFOLLOW | O_CLOEXEC, 0600);
 }
 
-/* `valid_size` is that of the index without a torn end. */
-static bool open_files(struct download_stage *stage, int flags, size_t *valid_size)
+static bool open_files(struct download_stage *stage, int flags, bool *has_whole_index)
 {
 	AUTO_BUFFER records = BUFFER_INIT(INDEX_SIZE_MAX);
 
 	stage->index_fd = open_file(stage, INDEX_FILE, flags);
 	if (stage->index_fd < 0 || !fd_read_all(stage->index_fd, &records))
 		return false;
-	*valid_size = staged_index_read(&stage->index, buffer_bytes(&records));
+	*has_whole_index = staged_index_read(&stage->index, buffer_bytes(&records)) == records.len;
 	stage->archives_fd = open_file(stage, STAGE_ARCHIVES_FILE, flags);
 	return stage->archives_fd >= 0;
 }
@@ -126,7 +125,7 @@ static bool sync_names(const struct download_stage *stage)
 
 static bool prepare_for_writing(struct download_stage *stage)
 {
-	size_t index_size;
+	bool has_whole_index;
 
 	if (mkdir(stage->path, 0700) != 0 && errno != EEXIST)
 		return false;
@@ -136,9 +135,13 @@ static bool prepare_for_writing(struct download_stage *stage)
 	if (flock(stage->directory_fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK)
 		return false;
 	if (!write_ignore_files(stage) ||
-	    !open_files(stage, O_RDWR | O_CREAT | O_APPEND, &index_size) ||
-	    ftruncate(stage->index_fd, (off_t)index_size) != 0)
+	    !open_files(stage, O_RDWR | O_CREAT | O_APPEND, &has_whole_index))
 		return false;
+	/* The unreadable records may be of archives that the cluster no longer has. */
+	if (!has_whole_index) {
+		errno = EUCLEAN;
+		return false;
+	}
 	stage->archives_size = stage->index.archives_end;
 	if (ftruncate(stage->archives_fd, (off_t)stage->archives_size) != 0)
 		return false;
@@ -208,14 +211,14 @@ bool download_stage_sync(struct download_stage *stage)
 
 int download_stage_open(struct download_stage *stage, const char *directory)
 {
-	size_t index_size;
+	bool has_whole_index;
 
 	set_path(stage, directory);
 	if (access(stage->path, F_OK) != 0)
 		set_path(stage, ".");
 	if (access(stage->path, F_OK) != 0)
 		return EXIT_OK;
-	if (open_directory(stage) && open_files(stage, O_RDONLY, &index_size))
+	if (open_directory(stage) && open_files(stage, O_RDONLY, &has_whole_index))
 		return EXIT_OK;
 	if (errno == ENOENT && stage->index.count == 0) /* its command was ended at once */
 		return EXIT_OK;
@@ -325,10 +328,12 @@ bool download_stage_read(const struct download_stage *stage, const struct staged
 
 bool download_stage_has_unlisted(const struct download_stage *stage)
 {
+	uint64_t listed_size = 0;
 	struct stat st;
 
-	return fstat(stage->archives_fd, &st) != 0 ||
-	       (uint64_t)st.st_size > stage->index.archives_end;
+	for (uint32_t i = 0; i < stage->index.count; i++)
+		listed_size += stage->index.archives[i].size;
+	return fstat(stage->archives_fd, &st) != 0 || (uint64_t)st.st_size > listed_size;
 }
 
 /* The index goes first, so that it never lists what is gone. */

@@ -64,7 +64,7 @@ bool download_stage_is_intact(const struct download_stage *stage,
 /* Like archive_fetch(), but prints its error. It does not check the archive. */
 bool download_stage_read(const struct download_stage *stage, const struct staged_archive *archive,
 			 struct results_reader *reader, struct archive_sink sink);
-/* Whether it has archives that its index does not list, after a crash or damage to the index. */
+/* Whether it has archives that its index does not list, after a crash, a retry or damage to the index. */
 bool download_stage_has_unlisted(const struct download_stage *stage);
 void download_stage_remove(struct download_stage *stage);
 /* If the current directory has the array's stage, tell the user what it is for. */

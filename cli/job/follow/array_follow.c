@@ -495,7 +495,8 @@ int follow_array_logs(struct client *c, const struct follow_options *options,
 		code = array_output_take_in_order(&output, selected ? selected : &rounds.job.range,
 						  ARRAY_LOGS_MAX, &out->next_index);
 	const bool has_printed_all = code == EXIT_OK && !selected && selects_all_output(options) &&
-				     out->next_index == 0 && !output.is_lost && !output.is_closed;
+				     out->next_index == 0 && !output.is_lost && !output.is_closed &&
+				     !ferror(stderr);
 
 	if (has_printed_all && (had_ended || has_followed_to_end(&output)))
 		(void)release_output(&rounds, RESULTS_UNCONFIRMED);
