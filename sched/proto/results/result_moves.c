@@ -30,8 +30,8 @@ const char *move_state_reason(uint32_t state)
 		[MOVE_NOT_BEGUN] = "no running scheduler has a copy",
 		[MOVE_UNREACHABLE] = "no scheduler can read them from the worker",
 		[MOVE_SOLE_INPUT] = "no other scheduler has the upload or checkpoint",
-		[MOVE_UNPACKED] = "they are not packed, and stay after a fetch until `witan job "
-				  "delete-results`",
+		[MOVE_UNPACKED] = ("they are not packed, and stay after a fetch until `witan job "
+				   "delete-results`"),
 	};
 
 	return state < MOVE_STATE_COUNT ? reasons[state] : "not moved";

@@ -11,7 +11,9 @@
  * One seed alone: build/debug/test/unit/sched/director/test_director_weather SEED */
 #include <signal.h>
 
+#include "sched/api/files.h"
 #include "sched/director/control/context.h"
+#include "sched/director/control/results/file_need.h"
 #include "test/unit/sched/director_weather.h"
 
 enum { SEEDS = 200, STEPS = 300, STOPPED_MAX = 100 };
@@ -202,6 +204,25 @@ static void clear_up(struct walk *k)
 	}
 }
 
+/* The history keeps an array with unread output until its owner gives that up. */
+static void delete_unread_output(struct world *w)
+{
+	const struct job_index *jobs = &w->director[w->leader]->jobs;
+
+	for (uint32_t i = 1; i < jobs->arrays.capacity; i++) {
+		const struct array_state *array = jobs->arrays.slots[i];
+		struct results_release_request request = {0};
+		struct buffer body = BUFFER_INIT(FILE_MESSAGE_MAX);
+
+		if (!array || !array->entry ||
+		    !file_is_needed(w->director[w->leader], array->entry, FILE_OUTPUT))
+			continue;
+		id_format(array->job, request.prefix);
+		(void)ask(w, RPC_RESULTS_DELETE, 0, results_release_request_encode(&request, &body),
+			  &body);
+	}
+}
+
 static struct world *open_world(uint64_t seed)
 {
 	struct world *w = world_open(100);
@@ -235,6 +256,7 @@ static void walk(uint64_t seed)
 	}
 	clear_up(&k);
 	check_what_is_derived(&k);
+	delete_unread_output(k.w);
 	go_on(&k, 10 * SECOND); /* a little is deleted in a turn */
 	check_history(k.w);
 	assert_int_equal(left(k.w), 0);
