@@ -285,18 +285,20 @@ void array_index_list_changed(struct array_index *index, struct array_state *arr
 
 bool array_state_is_unread(const struct array_state *array)
 {
-	return array->progress.is_unread && (array->has_output || !id_is_none(array->lines));
+	return array->progress.is_unread && (array->output_count > 0 || !id_is_none(array->lines));
 }
 
-void array_state_note_output(struct array_index *index, struct array_state *array)
+void array_state_count_output(struct array_index *index, struct array_state *array, int32_t delta)
 {
 	const uint32_t count = array->ended[ELEMENT_SUCCEEDED].count;
 
-	array->has_output = true;
-	if (array->keeps_elements || !array_state_is_unread(array))
+	array->output_count += (uint32_t)delta;
+	const bool keeps_elements = array->asks_to_keep || array_state_is_unread(array);
+
+	if (array->keeps_elements == keeps_elements)
 		return;
 	sync_history(index, array, ELEMENT_SUCCEEDED, count, 0);
-	array->keeps_elements = true;
+	array->keeps_elements = keeps_elements;
 	sync_history(index, array, ELEMENT_SUCCEEDED, 0, count);
 }
 
@@ -305,8 +307,10 @@ static void update_retention(struct array_index *index, struct array_state *arra
 			     const struct job *job)
 {
 	const struct job_spec *spec = &job->spec;
-	const bool keeps_elements = spec->keep || spec->exec_options.files.download.len > 0 ||
-				    job->progress.has_reader || array_state_is_unread(array);
+
+	array->asks_to_keep =
+		spec->keep || spec->exec_options.files.download.len > 0 || job->progress.has_reader;
+	const bool keeps_elements = array->asks_to_keep || array_state_is_unread(array);
 
 	if (array->spec_size > 0 && array->keeps_elements == keeps_elements)
 		return;

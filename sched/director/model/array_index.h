@@ -66,10 +66,11 @@ struct array_state {
 	struct array_progress progress; /* from the record, possibly uncommitted */
 	uint32_t max_failures;          /* 0 for no limit */
 	size_t spec_size;               /* every element has a copy of the spec */
+	bool asks_to_keep;              /* for `keep`, result files or a reader */
 	bool keeps_elements;            /* its successes are in the `kept` history */
 	struct job_results results;     /* from the record; `keep_s` is its elements' longest */
 	bool may_have_results;          /* see job_may_have_results(); of any element */
-	bool has_output;                /* an ended element has printed something */
+	uint32_t output_count;          /* of the ended elements that have printed something */
 	uint64_t last_output_us;        /* the latest end of one with results.output_bytes */
 	uint32_t next_index;            /* lowest index that may not have a record */
 	uint32_t highest_index;         /* no higher index has a record */
@@ -145,7 +146,7 @@ void array_index_list_changed(struct array_index *index, struct array_state *arr
 			      const struct job_list *list, int32_t delta);
 /* See sched/director/control/results/unread_output.h. */
 bool array_state_is_unread(const struct array_state *array);
-void array_state_note_output(struct array_index *index, struct array_state *array);
+void array_state_count_output(struct array_index *index, struct array_state *array, int32_t delta);
 /* Copy range and progress from the array's record. If `retried_us` or `cancelled` changes, the
  * caller must first empty `to_retry` and the list of failed elements. */
 void array_state_update(struct array_index *index, struct array_state *array,

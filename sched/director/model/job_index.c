@@ -106,6 +106,15 @@ static void update_array(struct job_index *index, struct array_state *array, con
 	array_index_mark_dirty(&index->arrays, array);
 }
 
+static void count_output(struct job_index *index, struct job_entry *entry, bool has_output)
+{
+	if (entry->counts_as_output == has_output)
+		return;
+	entry->counts_as_output = has_output;
+	array_state_count_output(&index->arrays, index->arrays.slots[entry->array_slot],
+				 has_output ? 1 : -1);
+}
+
 static void link_to_array(struct job_index *index, struct job_entry *entry, const struct job *job)
 {
 	if (!job_is_array(job) && !job_is_element(job))
@@ -113,12 +122,13 @@ static void link_to_array(struct job_index *index, struct job_entry *entry, cons
 	entry->array_slot = array_index_find_or_add(&index->arrays,
 						    job_is_array(job) ? job->id : job->array_id);
 	struct array_state *array = index->arrays.slots[entry->array_slot];
+	count_output(index, entry,
+		     entry->ended && job_is_element(job) &&
+			     (job->out_size > 0 || job->err_size > 0));
 	if (entry->ended && job_is_element(job)) {
 		array->results.keep_s = (uint32_t)max_u64(
 			array->results.keep_s, max_u64(entry->results_keep_s, job->results.keep_s));
 		array->may_have_results = array->may_have_results || job_may_have_results(job);
-		if (job->out_size > 0 || job->err_size > 0)
-			array_state_note_output(&index->arrays, array);
 		if (job->results.output_bytes > 0)
 			array->last_output_us = max_u64(array->last_output_us, job->ended_us);
 	}
@@ -576,6 +586,7 @@ static void unlink_from_array(struct job_index *index, struct job_entry *entry)
 		job_index_mark_element_dependents(index, array);
 	} else {
 		array->pending_writes -= (entry->pending_token != 0);
+		count_output(index, entry, false);
 		if (!entry->ended)
 			array_state_rewind(array);
 		job_links_update_parent_array(index, entry);

@@ -122,6 +122,7 @@ struct job_entry {
 	bool counts_as_queued : 1;      /* in its owner's `queued` */
 	bool is_unreadable : 1;         /* the map has a later record, which job_decode() rejects */
 	bool stages_task_end : 1;       /* see job_index_stage_task_end() */
+	bool counts_as_output : 1;      /* in its array's `output_count` */
 	bool awaits_reader : 1;         /* of an array; see control/arrays/array_readers.h */
 	uint8_t port_shift;
 	uint8_t wait_doublings; /* for retry_waits.c */
