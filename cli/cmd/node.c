@@ -281,8 +281,6 @@ static int shut_down(struct command_context *ctx, enum rpc_method method, const 
 		if (client_open(&probe, ctx->config) == EXIT_OK)
 			node_results_warn_local(&probe,
 						describe_consequence(method, request.force));
-		if (probe.fd >= 0 && method == RPC_LEAVE)
-			node_results_warn_of_output(&probe);
 		client_close(&probe);
 	}
 	if (code == EXIT_OK && warning && !option_is_set(ctx->line, "--yes"))

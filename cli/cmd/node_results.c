@@ -25,6 +25,7 @@
 	"Remove the cause, or have their owners fetch them or run `witan job delete-results`;\n"   \
 	"an input stays until its dependents have ended. Neither command frees a checkpoint,\n"    \
 	"which stays until its job has succeeded, or is cancelled or archived.\n"                  \
+	"An array's output is free once `witan logs` has printed all of it.\n"                     \
 	"An unfinished job must first run again, or be cancelled.\n"                               \
 	"Then repeat this command"
 #define DRAIN_ADVICE REMEDIES ".\nThe worker stays drained. With --force, this is only a warning."
@@ -75,7 +76,10 @@ static void print_jobs(const struct held_results *results)
 		const struct id job = held_results_job(results, i);
 		const uint32_t state = held_results_state(results, i);
 
-		if (!id_is_none(job))
+		if (state & MOVE_OF_OUTPUT)
+			fprintf(stderr, "  witan job show %s  # its array's unread output: %s\n",
+				id_text(job).s, move_state_reason(state));
+		else if (!id_is_none(job))
 			fprintf(stderr, "  witan job %s %s%s%s\n",
 				state == MOVE_SOLE_INPUT ? "show" : "fetch", id_text(job).s,
 				results->is_moving ? "  # " : "",
@@ -134,7 +138,7 @@ static void wait_for_hooks(struct client *c, struct id worker)
 static int wait_for_moves(struct client *c, struct id worker, uint64_t end_us,
 			  struct held_results *results)
 {
-	struct held_results_request request = {.retry = end_us > 0};
+	struct held_results_request request = {.retry = end_us > 0, .with_output = true};
 	struct retry polling = retry_forever(RETRY_REQUEST);
 	uint64_t moving_us = clock_now_us();
 
@@ -216,23 +220,16 @@ void node_results_warn_local(struct client *c, const char *consequence)
 		fprintf(stderr, "%s\n", consequence);
 }
 
-void node_results_warn_of_output(struct client *c)
+static void warn_of_uncopied_output(const struct held_results *results)
 {
-	const struct id node = node_results_local_id(c);
-	struct held_results results;
-	struct id job;
+	const struct uncopied_output *uncopied = &results->uncopied;
 
-	if (id_is_none(node) || call_director(c, id_text(node).s, &results) != EXIT_OK ||
-	    results.unread_arrays.len == 0)
-		return;
-	fail(EXIT_OK,
-	     "warning: %s has output of arrays that nobody has gathered, and a leave keeps only "
-	     "its end. Their owners can first run:",
-	     results.name);
-	for (size_t i = 0; i < results.unread_arrays.len / sizeof(job); i++) {
-		memcpy(&job, results.unread_arrays.data + i * sizeof(job), sizeof(job));
-		fprintf(stderr, "  witan job fetch %.8s --results DIRECTORY\n", id_text(job).s);
-	}
+	if (uncopied->count > 0)
+		fail(EXIT_OK,
+		     "warning: the unread output of %u job(s), such as %.8s, stays on %s, and "
+		     "`witan logs` prints only its end: %s",
+		     uncopied->count, id_text(uncopied->job).s, results->name,
+		     move_state_reason(uncopied->state));
 }
 
 static int report_stay(const struct held_results *results)
@@ -268,8 +265,10 @@ int node_results_follow_leave(struct client *c, struct id node, bool force)
 			continue;
 		if (results.leave == LEAVE_STATE_STAYED)
 			return report_stay(&results);
-		if (results.leave == LEAVE_STATE_GOING)
+		if (results.leave == LEAVE_STATE_GOING) {
+			warn_of_uncopied_output(&results);
 			return report_results(&results, NULL);
+		}
 		buffer_clear(&last);
 		if (held_results_encode(&results, &last) != OK)
 			break;

@@ -22,5 +22,3 @@ struct id node_results_local_id(struct client *c);
 int node_results_follow_leave(struct client *c, struct id node, bool force);
 /* `witan node results` */
 int node_results_run(struct command_context *ctx);
-/* Before the local node leaves: warn if it has the output of sweeps that await gathering. */
-void node_results_warn_of_output(struct client *c);

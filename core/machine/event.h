@@ -23,6 +23,8 @@ struct peer {
 	uint64_t link;
 };
 
+#define FILE_SIZE_UNKNOWN UINT64_MAX
+
 enum event_kind {
 	/* --- For any core --- */
 	EVENT_WAKE,      /* the core's deadline may have passed; spurious wake-ups are harmless */
@@ -121,6 +123,7 @@ struct event {
 			/* for a read of length 0; 0 if unknown */
 			uint64_t free_bytes;
 			uint64_t file_bytes; /* likewise: the room that the file takes */
+			uint64_t file_size; /* likewise; 0 if it is missing, or FILE_SIZE_UNKNOWN */
 		} read;
 		struct {
 			uint64_t token;

@@ -45,6 +45,11 @@ static uint32_t count_pending_checkpoints(const struct node *n)
 	return n->worker ? worker_pending_checkpoints(n->worker) : 0;
 }
 
+static bool is_moving_cache(const struct node *n)
+{
+	return n->worker && worker_is_moving_cache(n->worker, n->now_us);
+}
+
 static bool may_keep_copies(const struct node *n)
 {
 	return n->director && transfer_may_hold_pinned_files(n->transfer);
@@ -240,6 +245,8 @@ static enum leave_verdict decide(struct node *n)
 	}
 	if (count_pending_checkpoints(n) > 0)
 		return stop_for_checkpoints(n);
+	if (check->round == 0 && !is_late && is_moving_cache(n))
+		return LEAVE_WAIT;
 	if (check->round == 0) {
 		check->round = n->wall_us; /* so that it differs after a restart */
 		check->withdrawn_us = check->answered_us = n->now_us;
@@ -263,11 +270,26 @@ static enum leave_verdict decide(struct node *n)
 	return LEAVE_WAIT;
 }
 
+static void note_uncopied_output(struct node *n)
+{
+	struct uncopied_output *uncopied = &n->leave_check.uncopied;
+
+	if (n->worker)
+		*uncopied = worker_find_uncopied_output(n->worker);
+	if (uncopied->count > 0)
+		outbox_log(n->effects, LOG_LEVEL_WARN,
+			   "unread output was not copied: attempts=%u job=%s why=\"%s\"",
+			   uncopied->count, id_text(uncopied->job).s,
+			   move_state_reason(uncopied->state));
+}
+
 enum leave_verdict leave_check_poll(struct node *n)
 {
 	struct leave_check *check = &n->leave_check;
 	const enum leave_verdict verdict = check->is_going ? LEAVE_GO : decide(n);
 
+	if (verdict == LEAVE_GO && !check->is_going)
+		note_uncopied_output(n);
 	check->is_going = verdict == LEAVE_GO;
 	return check->is_going && n->now_us < check->client_until_us ? LEAVE_WAIT : verdict;
 }
@@ -305,6 +327,7 @@ void leave_check_encode_results(struct node *n, struct buffer *out)
 		results.leave = LEAVE_STATE_WAITING;
 	else
 		results.leave = LEAVE_STATE_GOING;
+	results.uncopied = n->leave_check.uncopied;
 	n->leave_check.client_until_us =
 		results.leave == LEAVE_STATE_WAITING ? n->now_us + CLIENT_WAIT_US : 0;
 	must_ok(held_results_encode(&results, out));

@@ -1,12 +1,13 @@
 /* Decides whether a node that leaves may go. Unless it is forced, it stays while it has the only copy
  * of a needed file.
  *
- * Its worker knows the results that were saved here. A scheduler then withdraws, and asks the director
- * with RPC_WORKER_RESULTS to count the holders of all pinned files again (sched/transfer/ledger.h).
+ * Its worker knows the results and output that were saved here. A scheduler then withdraws, and asks the
+ * director with RPC_WORKER_RESULTS to count the holders of all pinned files again (sched/transfer/ledger.h).
  * Its own ledger has to agree. */
 #pragma once
 
 #include "core/machine/event.h"
+#include "sched/proto/results/held_results.h"
 
 struct node;
 
@@ -18,12 +19,13 @@ struct leave_check {
 	uint64_t round;      /* of its requests to the director; 0 until it has withdrawn */
 	uint64_t withdrawn_us;
 	uint64_t next_request_us;
-	uint64_t answered_us;       /* by the director, or 0 */
-	enum leave_verdict verdict; /* from its last answer */
-	bool had_sole_files;        /* by its own ledger, in the previous poll */
-	bool is_going;              /* it only waits to tell a client so */
-	uint64_t client_until_us;   /* a client that follows the leave may ask again until then */
-	struct buffer results;      /* encoded held_results: what keeps, or has kept, the node */
+	uint64_t answered_us;            /* by the director, or 0 */
+	enum leave_verdict verdict;      /* from its last answer */
+	bool had_sole_files;             /* by its own ledger, in the previous poll */
+	struct uncopied_output uncopied; /* once it is going */
+	bool is_going;                   /* it only waits to tell a client so */
+	uint64_t client_until_us; /* a client that follows the leave may ask again until then */
+	struct buffer results;    /* encoded held_results: what keeps, or has kept, the node */
 };
 
 void leave_check_begin(struct node *n, uint64_t deadline_us);

@@ -305,7 +305,10 @@ static void handle_results(struct node *n, const struct event *event,
 		worker_release_results(n->worker, n->effects);
 		node_dispatch_effects(n, COMPONENT_WORKER);
 	}
-	worker_encode_results(n->worker, &body);
+	if (args.with_output)
+		worker_encode_results(n->worker, &body);
+	else
+		worker_encode_archives(n->worker, &body);
 	router_respond(event, EXIT_OK, buffer_bytes(&body), NULL, n->effects);
 }
 

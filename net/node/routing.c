@@ -207,6 +207,13 @@ static const char *no_director_reason(const struct node *n)
 	return NULL;
 }
 
+static bool is_absent(const struct node *n, struct id id)
+{
+	const struct member *member = swim_find(n->views[VIEW_ALL], id);
+
+	return !id_equal(id, n->identity->id) && (!member || !member_is_live(member));
+}
+
 static struct router_view current_view(struct node *n, const struct event *event,
 				       const struct rpc_request *request)
 {
@@ -232,6 +239,11 @@ static struct router_view current_view(struct node *n, const struct event *event
 		view.named_node = member_peer(n, request->node);
 		view.named_relay = pick_named_relay(n, request->node);
 	}
+	/* A scheduler may have a copy of an absent worker's output. */
+	if (!view.is_scheduler && event->frame.purpose == PURPOSE_LOCAL &&
+	    request->method == RPC_OUTPUT && is_absent(n, request->node) &&
+	    !id_is_none(view.scheduler.id))
+		view.named_node = view.scheduler;
 	/* Only a scheduler can tell whether a login node's user may ask a node, even this one. */
 	if (!view.is_scheduler && event->frame.purpose == PURPOSE_LOCAL &&
 	    request->local_role == ACCESS_OPERATOR &&

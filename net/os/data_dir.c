@@ -674,13 +674,16 @@ uint64_t data_dir_total_bytes(const struct data_dir *dir)
 	return disk.bytes.total;
 }
 
-uint64_t data_dir_file_bytes(const struct data_dir *dir, const char *name)
+enum err data_dir_measure(const struct data_dir *dir, const char *name, struct file_measure *out)
 {
 	struct stat st;
 
+	*out = (struct file_measure){0};
 	if (fstatat(dir->root_fd, name, &st, AT_SYMLINK_NOFOLLOW) != 0)
-		return 0;
-	return (uint64_t)st.st_blocks * S_BLKSIZE;
+		return errno == ENOENT ? OK : ERR_IO;
+	out->size = (uint64_t)st.st_size;
+	out->disk_bytes = (uint64_t)st.st_blocks * S_BLKSIZE;
+	return OK;
 }
 
 /* With fewer, a job's files do not fit, and the disk counts as full. */

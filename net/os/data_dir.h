@@ -43,8 +43,15 @@ struct disk_reader data_dir_disk(struct data_dir *dir);
 uint64_t data_dir_total_bytes(const struct data_dir *dir);
 /* Space available to unprivileged users plus one byte, so that 0 can mean unknown. */
 uint64_t data_dir_free_bytes(const struct data_dir *dir);
-/* The room that the file takes, which leaves out its holes. 0 if it is missing. */
-uint64_t data_dir_file_bytes(const struct data_dir *dir, const char *name);
+
+struct file_measure {
+	uint64_t size;
+	uint64_t disk_bytes; /* the room that it takes, which leaves out its holes */
+};
+
+/* A missing file measures 0. */
+MUST_USE enum err data_dir_measure(const struct data_dir *dir, const char *name,
+				   struct file_measure *out);
 
 /* An LRU cache of the files open for appending. Not thread-safe: each disk lane has its own. */
 #define FILE_CACHE_SIZE 8u

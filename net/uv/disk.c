@@ -26,12 +26,12 @@ struct disk_op {
 	uint64_t token;
 	uint64_t offset;
 	uint32_t reserve;
-	uint32_t len;        /* READ: bytes requested, then bytes read */
-	uint64_t free_bytes; /* result of a READ of length 0 */
-	uint64_t file_bytes; /* likewise */
-	const uint8_t *data; /* bytes to write, or the read buffer */
-	uint8_t *memory;     /* the allocation that holds `data` */
-	size_t size;         /* of `data` */
+	uint32_t len;                /* READ: bytes requested, then bytes read */
+	uint64_t free_bytes;         /* result of a READ of length 0 */
+	struct file_measure measure; /* likewise */
+	const uint8_t *data;         /* bytes to write, or the read buffer */
+	uint8_t *memory;             /* the allocation that holds `data` */
+	size_t size;                 /* of `data` */
 	char file[FILE_NAME_MAX + 1];
 	char to[FILE_NAME_MAX + 1]; /* RENAME */
 };
@@ -182,7 +182,8 @@ static void op_run(struct data_dir *data_dir, struct file_cache *file_cache, str
 		return;
 	case EFFECT_READ:
 		op->free_bytes = op->len == 0 ? data_dir_free_bytes(data_dir) : 0;
-		op->file_bytes = op->len == 0 ? data_dir_file_bytes(data_dir, op->file) : 0;
+		if (op->len == 0 && data_dir_measure(data_dir, op->file, &op->measure) != OK)
+			op->measure.size = FILE_SIZE_UNKNOWN;
 		if (op->len > 0)
 			op->err = data_dir_read(data_dir, op->file, op->offset, op->memory, op->len,
 						&op->len);
@@ -261,7 +262,8 @@ static void op_complete(const struct event_sink *sink, const struct disk_op *op)
 		event.read.token = op->token;
 		event.read.err = op->err;
 		event.read.free_bytes = op->free_bytes;
-		event.read.file_bytes = op->file_bytes;
+		event.read.file_bytes = op->measure.disk_bytes;
+		event.read.file_size = op->measure.size;
 		if (op->err == OK)
 			event.read.body = bytes_of(op->data, op->len);
 	} else {

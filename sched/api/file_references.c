@@ -23,7 +23,9 @@ static enum blob_need need_of_copy(const struct result_copy *copy)
 {
 	if (result_copy_is_pinned(copy))
 		return NEED_ACTIVE;
-	return copy->is_spare ? NEED_RETRY : NEED_NONE;
+	if (copy->is_spare)
+		return NEED_RETRY;
+	return attempt_is_output(copy->attempt) ? NEED_CACHE : NEED_NONE;
 }
 
 static struct record_references references_of_job(const struct job *job)
@@ -103,7 +105,11 @@ struct holder_text references_holder_text(struct bytes key)
 		return text;
 	}
 	memcpy(job.b, name.data, min_u64(name.len, sizeof(job.b)));
-	snprintf(text.s, sizeof(text.s), "%sjob %.8s", kind == STATE_JOB ? "" : "the results of ",
+	const bool is_output = name.len == sizeof(job.b) + sizeof(uint32_t) &&
+			       (get_u32(name.data + sizeof(job.b)) & ATTEMPT_OUTPUT);
+	const char *part = is_output ? "the output of " : "the results of ";
+
+	snprintf(text.s, sizeof(text.s), "%sjob %.8s", kind == STATE_JOB ? "" : part,
 		 id_text(job).s);
 	return text;
 }

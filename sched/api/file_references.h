@@ -7,6 +7,7 @@
 /* What refers to a blob in the replicated state. Lower values are evicted first. */
 enum blob_need {
 	NEED_NONE,
+	NEED_CACHE,  /* a copy of output: it does not expire, but its room counts as free */
 	NEED_RETRY,  /* a job that has failed */
 	NEED_ACTIVE, /* such as an unfinished job, a service or a calendar entry: never evicted */
 };

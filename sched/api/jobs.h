@@ -143,7 +143,7 @@ struct job_status {
 	/* It is `done`, but had not succeeded. Encoded only if true. */
 	bool archived_unsuccessful;
 	bool is_gang;           /* its steps are tasks. Encoded only if true. */
-	bool worker_is_removed; /* so waiting for it is pointless; likewise */
+	bool worker_is_removed; /* and no scheduler has its output, so waiting is pointless; likewise */
 	/* Of an ended job with `replicate`, and only for a request with `awaits_copy`. */
 	bool copy_is_pending, copy_has_failed;
 	bool output_is_denied;  /* to the caller. Encoded only if true. */

@@ -14,6 +14,7 @@
 #include "sched/director/control/jobs/job_attempts.h"
 #include "sched/director/control/jobs/job_watch.h"
 #include "sched/director/control/jobs/timeout_changes.h"
+#include "sched/director/control/results/output_moves.h"
 #include "sched/director/control/results/result_copies.h"
 #include "sched/director/control/results/result_moves.h"
 #include "sched/director/control/results/result_retention.h"
@@ -232,6 +233,7 @@ void director_copy_results(struct director *d, uint64_t now_us, uint64_t wall_us
 	begin_call(d, now_us, wall_us, outbox);
 	spare_copies_run_tasks(d, lookup, context);
 	result_copies_run_tasks(d, lookup, context);
+	output_moves_run_tasks(d, lookup, context);
 }
 
 bool director_prepare_outage(struct director *d, uint64_t now_us, uint64_t wall_us,

@@ -36,6 +36,7 @@
 #include "sched/director/control/queue/shortage_waits.h"
 #include "sched/director/control/queue/wait_reason.h"
 #include "sched/director/control/results/inputs.h"
+#include "sched/director/control/results/output_moves.h"
 #include "sched/director/control/results/result_copies.h"
 #include "sched/director/control/results/result_quota.h"
 #include "sched/director/control/results/result_retention.h"
@@ -168,6 +169,7 @@ static const struct row {
 	{&commit_pauses_module, TURN_SERVING, NO_RANK},
 	{&result_copies_module, TURN_ALWAYS, 200},
 	{&spare_copies_module, TURN_SERVING, 205},
+	{&output_moves_module, TURN_SERVING, 206},
 
 	/* New jobs are accepted last, so that one record can both accept and assign them. */
 	{&retention_module, TURN_SCHEDULING, NO_RANK},

@@ -145,7 +145,7 @@ uint64_t blob_table_used_bytes(const struct blob_table *table)
 	uint64_t bytes = table->bytes;
 
 	for (uint32_t i = 0; i < table->count; i++)
-		if (table->blobs[i].need == NEED_NONE && is_evictable(table, &table->blobs[i]))
+		if (table->blobs[i].need <= NEED_CACHE && is_evictable(table, &table->blobs[i]))
 			bytes -= table->blobs[i].id.size;
 	return bytes;
 }

@@ -395,6 +395,7 @@ void result_pulls_fini(struct transfer *t);
 void result_reads_serve_input(struct transfer *t, const struct event *event,
 			      const struct rpc_request *request);
 void result_reads_step(struct transfer *t, const struct event *event);
+void result_reads_fini(struct transfer *t);
 void result_reads_turn(struct transfer *t);
 uint64_t result_reads_deadline_us(const struct transfer *t);
 

@@ -92,9 +92,9 @@ void ledger_enter(struct transfer *t, struct bytes key, const struct blob_id *id
 		  enum blob_need need)
 {
 	struct ledger *ledger = t->ledger;
-	/* The input of a failed job is handed over too, but only where there is room. */
+	/* Spare copies, output and the input of a failed job are handed over too, where there is room. */
 	const bool is_offered =
-		need == NEED_RETRY && self_is_leaving(t) && blob_table_find(&t->table, id);
+		need != NEED_NONE && self_is_leaving(t) && blob_table_find(&t->table, id);
 
 	if (id->size == 0 || (need != NEED_ACTIVE && !is_offered))
 		return;

@@ -36,7 +36,7 @@ struct ledger_answer {
 struct ledger_entry {
 	struct blob_id id;
 	struct file_user user;
-	enum blob_need need; /* NEED_RETRY only on a scheduler that is leaving */
+	enum blob_need need; /* below NEED_ACTIVE only on a scheduler that is leaving */
 	uint64_t scan_serial,
 		found_serial;      /* of the last scans that entered it, and found it here */
 	uint64_t trusted_until_us; /* its admission has confirmed two holders */

@@ -278,15 +278,16 @@ static enum copy_state take_header(struct transfer *t, struct result_pull *pull,
 
 static void fail_damaged(struct transfer *t, struct result_pull *pull)
 {
-	struct attempt attempt = pull->task.copy.attempt;
+	const struct attempt attempt = pull->task.copy.attempt;
+	const char *file = attempt_is_output(attempt) ? "" : RESULTS_FILE;
 
-	attempt.step &= ~ATTEMPT_CHECKPOINT;
 	fail_pull(t, pull, COPY_DAMAGED);
 	if (pull->task.copy.state != pull->outcome.state) /* each audit tries again */
 		outbox_log(t->outbox, LOG_LEVEL_WARN,
 			   "a worker's file is damaged, and is not copied: worker=%s file=%s",
 			   id_text(pull->task.copy.worker).s,
-			   spool_path(attempt, is_checkpoint(pull) ? CHECKPOINT_FILE : RESULTS_FILE)
+			   spool_path(attempt_itself(attempt),
+				      is_checkpoint(pull) ? CHECKPOINT_FILE : file)
 				   .s);
 }
 
@@ -536,7 +537,7 @@ uint64_t transfer_spare_room(const struct transfer *t)
 	uint32_t count = 0;
 
 	for (uint32_t i = 0; i < t->table.count; i++)
-		count += t->table.blobs[i].need != NEED_NONE;
+		count += t->table.blobs[i].need > NEED_CACHE;
 	if (count >= BLOBS_MAX / QUOTA_DIVISOR || self_is_leaving(t))
 		return 0;
 	return limit - min_u64(limit, blob_table_used_bytes(&t->table));

@@ -2,14 +2,18 @@
  * dependents. A chunk comes from this node's copy, else from another scheduler's, else from the
  * archive's worker. Workers therefore never connect to each other.
  *
- * Readers check what they get. After one reports damage, the schedulers hash their copies again and
+ * The same goes for the output of a worker that is not live, if it has a copy.
+ *
+ * Readers of results check what they get. After one reports damage, the schedulers hash their copies again and
  * the read waits for that, because the worker's archive may be the damaged one. A client cannot
  * check a copy without a footer, so it gets only one that a scheduler has hashed for this download. */
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "core/base/bytes_ops.h"
 #include "core/base/grow.h"
 #include "core/base/must.h"
+#include "sched/proto/exec/output_archive.h"
 #include "sched/proto/files/tar_scanner.h"
 #include "sched/proto/messages/output_protocol.h"
 #include "sched/transfer/checkpoint_relay.h"
@@ -19,6 +23,8 @@
 /* How long a read waits for copies to be hashed, before it takes any source. */
 #define VERIFY_WAIT_US   (PEER_TIMEOUT_US / 2)
 #define LARGE_COPY_BYTES (64u << 20)
+
+#define OUTPUT_GONE_TEXT "its worker is gone, and no running scheduler has an intact copy"
 
 /* With SOURCE_NONE, the read waits until `round.deadline_us` or until this node's copy is hashed. */
 enum read_source { SOURCE_NONE, SOURCE_DISK, SOURCE_SCHEDULER, SOURCE_WORKER };
@@ -36,7 +42,19 @@ struct result_read {
 	enum read_source source;
 	struct peer_round round;
 	uint64_t token;
+	struct output_archive_read output; /* if the copy is of output */
 };
+
+static bool is_of_output(const struct result_read *read)
+{
+	return attempt_is_output(read->copy.attempt);
+}
+
+static void end_read(struct transfer *t, struct result_read *read)
+{
+	output_reply_fini(&read->output.reply);
+	*read = t->result_reads[--t->result_read_count];
+}
 
 static void fail_read(struct transfer *t, struct result_read *read, enum copy_state state)
 {
@@ -44,19 +62,20 @@ static void fail_read(struct transfer *t, struct result_read *read, enum copy_st
 
 	if (read->copy.state == COPY_LOST || read->copy.state == COPY_DAMAGED)
 		state = read->copy.state;
-	else if (result_copy_is_pinned(&read->copy))
+	else if (result_copy_is_pinned(&read->copy) &&
+		 !(is_of_output(read) && state == COPY_DAMAGED))
 		state = COPY_UNREACHABLE; /* the schedulers may only be busy */
 	const bool is_final = state != COPY_UNREACHABLE;
 
 	snprintf(error, sizeof(error), "job %.8s: %s", id_text(read->copy.attempt.job).s,
-		 copy_state_reason(state));
+		 is_of_output(read) ? OUTPUT_GONE_TEXT : copy_state_reason(state));
 	caller_respond(
 		&read->caller,
 		(struct rpc_response){.code = is_final ? EXIT_ERROR : EXIT_UNAVAILABLE,
 				      .kind = is_final ? RPC_ERROR_NOT_FOUND : RPC_ERROR_OTHER,
 				      .error = bytes_str(error)},
 		t->outbox);
-	*read = t->result_reads[--t->result_read_count];
+	end_read(t, read);
 }
 
 /* By its size, which damage cannot change. A few copies with a footer pass for one without. */
@@ -95,6 +114,8 @@ static void try_next_source(struct transfer *t, struct result_read *read)
 		read->source = SOURCE_NONE;
 		read->was_damaged = false;
 		read->round.deadline_us = t->now_us + RETRY_US;
+	} else if (is_of_output(read)) {
+		fail_read(t, read, read->is_peer_busy ? COPY_UNREACHABLE : COPY_LOST);
 	} else if (!is_unchecked(read) &&
 		   t->config.locate(t->config.context, read->copy.worker, &read->round.peer)) {
 		read->source = SOURCE_WORKER;
@@ -175,10 +196,31 @@ static void start_read(struct transfer *t, struct result_read wanted)
 	choose_source(t, read);
 }
 
+/* One response may take chunks from the index and from both streams. */
+static void take_output_chunk(struct transfer *t, struct result_read *read, struct bytes data)
+{
+	if (output_archive_read_add(&read->output, read->offset, data) != OK) {
+		fail_read(t, read, COPY_DAMAGED);
+		return;
+	}
+	if (output_archive_read_next(&read->output, &read->offset)) {
+		choose_source(t, read);
+		return;
+	}
+	const struct output_chunk chunk = output_reply_finish(&read->output.reply);
+
+	respond(read, OUTBOX_ENCODE(t->outbox, output_chunk_encode, &chunk), t->outbox);
+	end_read(t, read);
+}
+
 static void send_chunk(struct transfer *t, struct result_read *read, struct bytes data)
 {
+	if (is_of_output(read)) {
+		take_output_chunk(t, read, data);
+		return;
+	}
 	respond(read, data, t->outbox);
-	*read = t->result_reads[--t->result_read_count];
+	end_read(t, read);
 }
 
 static void handle_event(struct transfer *t, struct result_read *read, const struct event *event)
@@ -253,7 +295,30 @@ uint64_t result_reads_deadline_us(const struct transfer *t)
 	return due_us;
 }
 
+void result_reads_fini(struct transfer *t)
+{
+	while (t->result_read_count > 0)
+		end_read(t, &t->result_reads[0]);
+	free(t->result_reads);
+}
+
 /* --- Requests --- */
+
+/* The request names the worker, so readers need not know of the copy. */
+static bool take_output_read(struct transfer *t, const struct event *event, struct id worker,
+			     const struct output_request *args, struct outbox *outbox)
+{
+	struct result_read read = {.caller = caller_of(event)};
+
+	if (t->config.locate(t->config.context, worker, &(struct peer){0}) ||
+	    !result_copy_find(t->config.map, attempt_output(args->attempt), &read.copy) ||
+	    !id_equal(read.copy.worker, worker) || read.copy.blob.size == 0)
+		return false;
+	begin_call(t, event->now_us, outbox);
+	read.output = output_archive_read_begin(args, read.copy.blob.size);
+	start_read(t, read);
+	return true;
+}
 
 bool transfer_take_download(struct transfer *t, const struct event *event,
 			    const struct rpc_request *request, struct outbox *outbox)
@@ -262,8 +327,11 @@ bool transfer_take_download(struct transfer *t, const struct event *event,
 	struct output_request args;
 
 	if (request->method != RPC_OUTPUT || !t->config.map ||
-	    !id_equal(request->node, t->config.self) ||
-	    output_request_decode(request->arguments, &args) != OK || !args.results ||
+	    output_request_decode(request->arguments, &args) != OK)
+		return false;
+	if (!args.results)
+		return take_output_read(t, event, request->node, &args, outbox);
+	if (!id_equal(request->node, t->config.self) || attempt_is_output(args.attempt) ||
 	    args.use != RESULTS_FETCH || !result_copy_find(t->config.map, args.attempt, &read.copy))
 		return false;
 	if (output_request_wants_compression(&args, read.caller.purpose == PURPOSE_LOCAL))
@@ -340,6 +408,7 @@ void result_reads_serve_input(struct transfer *t, const struct event *event,
 	else if (is_assigned && args.entry.len == INPUT_ENTRY_SIZE &&
 		 input_entry_decode(args.entry.data, &entry) == OK &&
 		 input_list_covers(files.inputs.text, &entry) &&
+		 !attempt_is_output(entry.attempt) &&
 		 result_copy_find(t->config.map, entry.attempt, &read.copy))
 		start_read(t, read);
 	else

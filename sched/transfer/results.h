@@ -22,7 +22,7 @@ struct bundle_status transfer_want_bundle(struct transfer *t, struct id job,
 					  struct outbox *outbox);
 
 /* Look at an authorized request before it is routed. Returns true if it asks this scheduler for a
- * result archive that has a copy, and the core responds to it. */
+ * result archive that has a copy, or an absent worker for output that has one, and the core responds to it. */
 bool transfer_take_download(struct transfer *t, const struct event *event,
 			    const struct rpc_request *request, struct outbox *outbox);
 /* The bytes that new spare copies may take. They fit in half of the quota, beside all that is in use. */

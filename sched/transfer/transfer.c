@@ -40,7 +40,7 @@ void transfer_close(struct transfer *t)
 	staging_fini(t);
 	result_pulls_fini(t);
 	input_bundles_fini(t);
-	free(t->result_reads);
+	result_reads_fini(t);
 	blob_fetches_fini(t);
 	shared_fetches_fini(t);
 	tracker_fini(t);

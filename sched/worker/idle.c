@@ -2,7 +2,7 @@
  * first, the worker withdraws its slots. The second then proves that no assignment is on its way. */
 #include "sched/proto/results/result_moves.h"
 #include "sched/worker/internal.h"
-#include "sched/worker/needed_results.h"
+#include "sched/worker/movable_files.h"
 
 void worker_set_idle_leave(struct worker *w, uint32_t seconds)
 {
@@ -22,14 +22,14 @@ static void warn_once(struct worker *w, struct id job, const char *reason, struc
 /* Starts to move the results. Returns true once the worker has no files that a job needs. */
 static bool release_files(struct worker *w, uint32_t lease_ms, struct outbox *outbox)
 {
-	if (needed_next(&w->spool, &(struct needed_cursor){0}))
+	if (movable_next(&w->spool, MOVABLE_NEEDED_OUTPUT, &(struct movable_cursor){0}))
 		moves_continue(w, w->now_us + lease_ms * UINT64_C(1000));
-	struct needed_cursor held = {0};
-	const bool has_results = needed_next_unmoved(&w->spool, &held);
-	const bool is_stuck = has_results && held.results->move_state != MOVE_PENDING;
+	struct movable_cursor at = {0};
+	const bool has_results = movable_next_unmoved(&w->spool, MOVABLE_NEEDED_OUTPUT, &at);
+	const bool is_stuck = has_results && *at.file.state != MOVE_PENDING;
 
 	if (is_stuck)
-		warn_once(w, held.attempt.job, move_state_reason(held.results->move_state), outbox);
+		warn_once(w, at.file.attempt.job, move_state_reason(*at.file.state), outbox);
 	else if (w->workdirs.count > 0 && !has_results)
 		warn_once(w, w->workdirs.items[0].job, "it can continue here", outbox);
 	return !has_results && w->workdirs.count == 0;

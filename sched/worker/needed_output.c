@@ -32,6 +32,30 @@ void needed_output_release(struct spool *s, struct attempt attempt)
 		s->needed.items[found - s->needed.items].is_needed = false;
 }
 
+struct stored_output stored_output_of_entry(struct spool_entry *entry)
+{
+	return (struct stored_output){.attempt = entry->attempt,
+				      .ended_wall_us = entry->ended_wall_us,
+				      .size = {entry->out_size, entry->err_size},
+				      .disk_bytes = entry->disk_bytes,
+				      .is_needed = entry->is_output_needed,
+				      .has_needed_results =
+					      stored_result_is_needed(&entry->results),
+				      .move = &entry->output_move};
+}
+
+struct stored_output stored_output_of_retained(const struct retained_output *output)
+{
+	return (struct stored_output){.attempt = output->attempt,
+				      .ended_wall_us = output->ended_wall_us,
+				      .size = {output->size[STREAM_OUT], output->size[STREAM_ERR]},
+				      .disk_bytes = output->bytes,
+				      .is_needed = output->is_needed,
+				      .has_needed_results =
+					      stored_result_is_needed(&output->results),
+				      .move = (struct output_move *)&output->output_move};
+}
+
 static bool next_in_queue(const struct retained_outputs *queue, uint32_t *index,
 			  struct output_cursor *cursor)
 {
@@ -40,8 +64,7 @@ static bool next_in_queue(const struct retained_outputs *queue, uint32_t *index,
 
 		if (!output->is_needed)
 			continue;
-		cursor->attempt = output->attempt;
-		cursor->ended_wall_us = output->ended_wall_us;
+		cursor->output = stored_output_of_retained(output);
 		return true;
 	}
 	return false;
@@ -53,12 +76,11 @@ bool needed_output_next(const struct spool *s, struct output_cursor *cursor)
 	    next_in_queue(&s->needed, &cursor->needed_index, cursor))
 		return true;
 	while (cursor->table_index < s->count) {
-		const struct spool_entry *entry = s->entries[cursor->table_index++];
+		struct spool_entry *entry = s->entries[cursor->table_index++];
 
 		if (!entry->is_output_needed)
 			continue;
-		cursor->attempt = entry->attempt;
-		cursor->ended_wall_us = entry->ended_wall_us;
+		cursor->output = stored_output_of_entry(entry);
 		return true;
 	}
 	return false;

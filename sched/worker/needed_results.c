@@ -373,16 +373,3 @@ struct needed_total needed_sum(const struct spool *s)
 	}
 	return total;
 }
-
-struct needed_total needed_list_unmoved(const struct spool *s, struct buffer *jobs)
-{
-	struct needed_total total = {0};
-
-	for (struct needed_cursor held = {0}; needed_next_unmoved(s, &held);) {
-		if (total.count < HELD_RESULTS_MAX)
-			buffer_must_append(jobs, bytes_of(&held.attempt.job, sizeof(struct id)));
-		total.bytes += held.disk_bytes;
-		total.count++;
-	}
-	return total;
-}

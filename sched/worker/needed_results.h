@@ -56,8 +56,6 @@ struct needed_total {
 };
 
 struct needed_total needed_sum(const struct spool *s);
-/* Append the job ids of the first HELD_RESULTS_MAX unmoved archives. Returns the total of all. */
-struct needed_total needed_list_unmoved(const struct spool *s, struct buffer *jobs);
 
 /* Of the parallel steps in one directory, the one with the latest end time has the job's results. If
  * the clock was set back since another ended, move the times of `entry` behind that one's. */

@@ -21,7 +21,7 @@
  * another reader, or the keeper may be unable to write the index. */
 #define EMPTY_WAKEUPS_MAX 3u
 
-static const char *const file_names[READ_COUNT] = {"out.index", "out", "err", "out.index"};
+#define ERROR_REMOVED     "job output was removed from the worker's disk"
 
 void output_server_init(struct output_server *server, uint64_t *last_token)
 {
@@ -55,8 +55,8 @@ static void free_reader(struct output_server *server, struct output_reader *read
 {
 	leave_state(server, reader);
 	request_table_remove(&server->readers, reader->slot);
-	for (uint32_t i = 0; i < READ_COUNT; i++)
-		buffer_fini(&reader->buffers[i]);
+	output_reply_fini(&reader->reply);
+	buffer_fini(&reader->export.chunk);
 	free(reader);
 }
 
@@ -128,53 +128,36 @@ void output_server_handle_request(struct output_server *server, const struct eve
 	uint64_t wait_us = min_u64(request.wait_ms, LONG_POLL_MAX_MS) * 1000;
 	struct output_reader *reader = must_malloc(sizeof(*reader));
 
-	*reader = (struct output_reader){
-		.state = READER_DUE,
-		.peer = event->frame.peer,
-		.purpose = event->frame.purpose,
-		.request_id = event->frame.request_id,
-		.request = request,
-		.offset = {request.offset[STREAM_OUT], request.offset[STREAM_ERR]},
-		.deadline_us = event->now_us + wait_us};
+	*reader = (struct output_reader){.state = READER_DUE,
+					 .peer = event->frame.peer,
+					 .purpose = event->frame.purpose,
+					 .request_id = event->frame.request_id,
+					 .reply = output_reply_begin(&request),
+					 .deadline_us = event->now_us + wait_us};
 	reader->slot =
 		request_table_add(&server->readers, reader, request.attempt.job, reader->peer.link);
 	TAILQ_INSERT_TAIL(&server->queues[READER_DUE], reader, queue);
 }
 
-static struct attempt attempt_of(const struct output_request *request)
-{
-	struct attempt attempt = request->attempt;
-
-	attempt.step &= ~ATTEMPT_CHECKPOINT;
-	return attempt;
-}
-
-static const char *file_name(const struct output_request *request, uint32_t part)
-{
-	if (!request->results)
-		return file_names[part];
-	return request->attempt.step & ATTEMPT_CHECKPOINT ? CHECKPOINT_FILE : RESULTS_FILE;
-}
-
 /* Record the attempt's state in the reader, and return whether the attempt is known here. */
 static bool find_output(struct spool *spool, struct output_reader *reader)
 {
-	const struct attempt attempt = attempt_of(&reader->request);
+	const struct attempt attempt = attempt_itself(reader->reply.request.attempt);
 	const struct spool_entry *entry = spool_find(spool, attempt);
 	const struct retained_output *retained =
 		entry == NULL ? spool_find_retained(spool, attempt) : NULL;
 
-	reader->final_entry = (struct output_index_entry){0};
-	reader->ended = entry == NULL || entry->state >= SPOOL_CLOSING;
-	reader->empty = entry != NULL && !reader->request.results &&
+	reader->reply.final_entry = (struct output_index_entry){0};
+	reader->reply.ended = entry == NULL || entry->state >= SPOOL_CLOSING;
+	reader->empty = entry != NULL && !reader->reply.request.results &&
 			((entry->state == SPOOL_STARTING && reader->empty_wakeups == 0) ||
 			 (entry->clean && entry->out_size + entry->err_size == 0));
 	reader->running = entry != NULL && spool_entry_is_running(entry);
 	if (retained != NULL)
-		reader->final_entry = (struct output_index_entry){
+		reader->reply.final_entry = (struct output_index_entry){
 			retained->ended_wall_us, {retained->size[0], retained->size[1]}};
-	else if (entry != NULL && reader->ended)
-		reader->final_entry = (struct output_index_entry){
+	else if (entry != NULL && reader->reply.ended)
+		reader->reply.final_entry = (struct output_index_entry){
 			entry->ended_wall_us, {entry->out_size, entry->err_size}};
 	return retained != NULL || (entry != NULL && entry->state != SPOOL_REFUSED);
 }
@@ -182,7 +165,7 @@ static bool find_output(struct spool *spool, struct output_reader *reader)
 /* An attempt never starts if its image cannot be resolved. The resolver's message is its output. */
 static bool find_failed_resolver(struct spool *spool, struct output_reader *reader)
 {
-	struct attempt resolver = reader->request.attempt;
+	struct attempt resolver = reader->reply.request.attempt;
 
 	resolver.step |= ATTEMPT_RESOLVES_IMAGE;
 	const struct spool_entry *entry = spool_find(spool, resolver);
@@ -192,21 +175,42 @@ static bool find_failed_resolver(struct spool *spool, struct output_reader *read
 		    ? entry->state >= SPOOL_CLOSING && entry->out_size == 0 && entry->err_size > 0
 		    : retained != NULL && retained->size[STREAM_OUT] == 0 &&
 			      retained->size[STREAM_ERR] > 0)
-		reader->request.attempt = resolver;
+		reader->reply.request.attempt = resolver;
 	return find_output(spool, reader);
 }
 
-static void start_read(struct output_server *server, struct output_reader *reader, uint32_t part,
-		       uint64_t offset, uint32_t len, struct outbox *outbox)
+static void start_read(struct output_server *server, struct output_reader *reader, uint32_t slot,
+		       const char *file, uint64_t offset, size_t len, struct outbox *outbox)
 {
-	buffer_clear(&reader->buffers[part]);
-	reader->buffers[part].limit = len;
 	if (len == 0 || reader->empty)
 		return;
-	reader->tokens[part] = ++*server->last_token;
-	outbox_read(outbox,
-		    spool_path(attempt_of(&reader->request), file_name(&reader->request, part)).s,
-		    offset, len, reader->tokens[part]);
+	reader->tokens[slot] = ++*server->last_token;
+	outbox_read(outbox, spool_path(attempt_itself(reader->reply.request.attempt), file).s,
+		    offset, (uint32_t)len, reader->tokens[slot]);
+}
+
+static void continue_export(struct output_server *server, struct output_reader *reader,
+			    struct outbox *outbox)
+{
+	reader->tokens[PART_OUT] = ++*server->last_token;
+	output_export_read(&reader->export, reader->tokens[PART_OUT], outbox);
+}
+
+static void start_archive_read(struct output_server *server, struct output_reader *reader,
+			       struct outbox *outbox)
+{
+	const struct attempt attempt = reader->reply.request.attempt;
+	const uint64_t offset = reader->reply.request.offset[STREAM_OUT];
+
+	if (attempt_is_output(attempt)) {
+		reader->export = output_export_begin(attempt_itself(attempt), offset,
+						     &reader->reply.final_entry);
+		continue_export(server, reader, outbox);
+		return;
+	}
+	start_read(server, reader, PART_OUT,
+		   attempt.step & ATTEMPT_CHECKPOINT ? CHECKPOINT_FILE : RESULTS_FILE, offset,
+		   OUTPUT_CHUNK_MAX, outbox);
 }
 
 static void start_reads(struct output_server *server, struct output_reader *reader,
@@ -214,84 +218,24 @@ static void start_reads(struct output_server *server, struct output_reader *read
 {
 	must(reader->state != READER_READING);
 	set_state(server, reader, READER_READING);
-	reader->file_missing = false;
+	reader->reply.file_missing = false;
 	reader->notified = false;
-	if (reader->request.results) {
-		start_read(server, reader, READ_OUT, reader->offset[STREAM_OUT], OUTPUT_CHUNK_MAX,
-			   outbox);
+	if (reader->reply.request.results) {
+		start_archive_read(server, reader, outbox);
 		return;
 	}
-	start_read(server, reader, READ_INDEX, reader->request.index_offset,
-		   reader->request.index_offset > 0 ? OUTPUT_INDEX_CHUNK_MAX : 0, outbox);
-	start_read(server, reader, READ_OUT, reader->offset[STREAM_OUT],
-		   reader->request.len[STREAM_OUT], outbox);
-	start_read(server, reader, READ_ERR, reader->offset[STREAM_ERR],
-		   reader->request.len[STREAM_ERR], outbox);
-	start_read(server, reader, READ_HEADER, 0, OUTPUT_INDEX_HEADER_SIZE, outbox);
-}
+	for (enum output_part part = 0; part < OUTPUT_PART_COUNT; part++) {
+		const uint64_t offset = output_reply_prepare(&reader->reply, part);
 
-/* --- Building a chunk --- */
-
-/* Trim data that extends into the stream's gap. If the read started inside the gap, move the offset
- * past it and return true: the caller must read again. */
-static bool skip_gap(struct output_reader *reader, uint32_t stream,
-		     const struct output_index_header *header)
-{
-	const struct output_gap *gap = &header->gaps[stream];
-	struct buffer *data = &reader->buffers[READ_OUT + stream];
-
-	if (reader->offset[stream] >= gap->to || reader->request.len[stream] == 0)
-		return false;
-	if (reader->offset[stream] >= gap->from) {
-		reader->offset[stream] = gap->to;
-		return true;
+		start_read(server, reader, part, output_part_file(part), offset,
+			   reader->reply.parts[part].limit, outbox);
 	}
-	if (reader->offset[stream] + data->len > gap->from)
-		data->len = (size_t)(gap->from - reader->offset[stream]);
-	return false;
+	reader->header = (struct output_index_header){0};
+	start_read(server, reader, READ_HEADER, output_part_file(PART_INDEX), 0,
+		   OUTPUT_INDEX_HEADER_SIZE, outbox);
 }
 
-/* A file can be shorter than its recorded size, after truncation (`> /dev/stdout`) or a power
- * failure. Skip the missing range like a gap. */
-static void skip_missing_tail(struct output_reader *reader, uint32_t stream)
-{
-	if (reader->ended && !reader->file_missing && reader->request.len[stream] > 0 &&
-	    reader->buffers[READ_OUT + stream].len == 0 &&
-	    reader->offset[stream] < reader->final_entry.size[stream])
-		reader->offset[stream] = reader->final_entry.size[stream];
-}
-
-/* A job that wrote only just before exiting has no index. Date all its output at the exit. */
-static void append_final_entry(struct buffer *index, const struct output_index_entry *final_entry)
-{
-	uint8_t entry[OUTPUT_INDEX_ENTRY_SIZE];
-
-	output_index_entry_encode(final_entry, entry);
-	must_ok(buffer_append(index, bytes_of(entry, sizeof(entry))));
-}
-
-/* Hold back data beyond the last index entry until a later response: its order is not known yet. */
-static void trim_to_index(struct output_reader *reader)
-{
-	struct buffer *index = &reader->buffers[READ_INDEX];
-
-	index->len -= index->len % OUTPUT_INDEX_ENTRY_SIZE;
-	if (reader->ended && index->len == 0 &&
-	    reader->request.index_offset == OUTPUT_INDEX_HEADER_SIZE)
-		append_final_entry(index, &reader->final_entry);
-	if (index->len == 0 || (reader->ended && index->len < OUTPUT_INDEX_CHUNK_MAX))
-		return;
-	struct output_index_entry last =
-		output_index_entry_decode(index->data + index->len - OUTPUT_INDEX_ENTRY_SIZE);
-	for (uint32_t i = 0; i < STREAM_COUNT; i++) {
-		struct buffer *data = &reader->buffers[READ_OUT + i];
-		uint64_t indexed_len =
-			last.size[i] > reader->offset[i] ? last.size[i] - reader->offset[i] : 0;
-
-		if (data->len > indexed_len)
-			data->len = (size_t)indexed_len;
-	}
-}
+/* --- Waiting and responding --- */
 
 static void wake_reader(struct output_server *server, struct output_reader *reader)
 {
@@ -312,7 +256,8 @@ static void wait_for_output(struct output_server *server, struct output_reader *
 			    uint64_t now_us, struct outbox *outbox)
 {
 	bool subscribe = server->keeper_notifies && reader->empty_wakeups < EMPTY_WAKEUPS_MAX;
-	struct keeper_message message = {.type = KEEPER_FOLLOW, .attempt = reader->request.attempt};
+	struct keeper_message message = {.type = KEEPER_FOLLOW,
+					 .attempt = reader->reply.request.attempt};
 	const uint64_t poll_us = now_us + (subscribe ? notified_poll_us(server, reader) : POLL_US);
 
 	set_state(server, reader, READER_WAITING);
@@ -321,21 +266,13 @@ static void wait_for_output(struct output_server *server, struct output_reader *
 				   min_u64(poll_us, reader->deadline_us));
 	if (!subscribe)
 		return;
-	message.follow.out_size =
-		reader->request.len[STREAM_OUT] > 0 ? reader->offset[STREAM_OUT] : UINT64_MAX;
-	message.follow.err_size =
-		reader->request.len[STREAM_ERR] > 0 ? reader->offset[STREAM_ERR] : UINT64_MAX;
+	message.follow.out_size = reader->reply.request.len[STREAM_OUT] > 0
+					  ? reader->reply.offset[STREAM_OUT]
+					  : UINT64_MAX;
+	message.follow.err_size = reader->reply.request.len[STREAM_ERR] > 0
+					  ? reader->reply.offset[STREAM_ERR]
+					  : UINT64_MAX;
 	outbox_keeper(outbox, OUTBOX_ENCODE(outbox, keeper_message_encode, &message));
-}
-
-/* Whether the read reached the recorded `size` or, if that is unknown (0), the end of the file. */
-static bool is_at_eof(const struct output_reader *reader, uint32_t stream, uint64_t size)
-{
-	const struct buffer *data = &reader->buffers[READ_OUT + stream];
-
-	if (reader->request.len[stream] == 0)
-		return true;
-	return size > 0 ? reader->offset[stream] + data->len >= size : data->len < data->limit;
 }
 
 /* The client's earlier requests must not renew a hold that has been shortened. */
@@ -343,12 +280,13 @@ static void drop_longer_holds(struct output_server *server, const struct output_
 			      uint32_t duration_s)
 {
 	for (struct output_reader *other =
-		     request_table_find(&server->readers, reader->request.attempt.job);
+		     request_table_find(&server->readers, reader->reply.request.attempt.job);
 	     other != NULL; other = request_table_next(&server->readers, other->slot))
-		if (other != reader && other->request.hold.reader == reader->request.hold.reader &&
-		    other->request.hold.duration_s > duration_s &&
-		    attempt_equal(other->request.attempt, reader->request.attempt))
-			other->request.hold.reader = 0;
+		if (other != reader &&
+		    other->reply.request.hold.reader == reader->reply.request.hold.reader &&
+		    other->reply.request.hold.duration_s > duration_s &&
+		    attempt_equal(other->reply.request.attempt, reader->reply.request.attempt))
+			other->reply.request.hold.reader = 0;
 }
 
 /* `chunk` is NULL if the reader waits. */
@@ -356,17 +294,17 @@ static void renew_hold(struct output_server *server, struct output_reader *reade
 		       const struct output_chunk *chunk, uint64_t now_us, struct outbox *outbox)
 {
 	const struct output_hold hold =
-		reader_holds_renew(server->spool, &reader->request, chunk, now_us);
+		reader_holds_renew(server->spool, &reader->reply.request, chunk, now_us);
 
 	if (hold.reader == 0)
 		return;
 	/* A client shortens its hold with a request for no data. */
-	if (reader->request.len[STREAM_OUT] + reader->request.len[STREAM_ERR] == 0 ||
-	    hold.duration_s < reader->request.hold.duration_s)
+	if (reader->reply.request.len[STREAM_OUT] + reader->reply.request.len[STREAM_ERR] == 0 ||
+	    hold.duration_s < reader->reply.request.hold.duration_s)
 		drop_longer_holds(server, reader, hold.duration_s);
-	if (!server->keeper_takes_holds || (reader->has_told_keeper && !reader->ended))
+	if (!server->keeper_takes_holds || (reader->has_told_keeper && !reader->reply.ended))
 		return;
-	reader_holds_tell_keeper(server->spool, reader->request.attempt, &hold, outbox);
+	reader_holds_tell_keeper(server->spool, reader->reply.request.attempt, &hold, outbox);
 	reader->has_told_keeper = true;
 }
 
@@ -374,37 +312,21 @@ static void renew_hold(struct output_server *server, struct output_reader *reade
 static void finish_reads(struct output_server *server, struct output_reader *reader,
 			 uint64_t now_us, struct outbox *outbox)
 {
-	struct output_chunk chunk = {.eof = reader->ended};
-	struct output_index_header header = {0};
-	const uint64_t *size = reader->final_entry.size;
-	bool progressed = false;
-
-	if (output_index_header_decode(buffer_bytes(&reader->buffers[READ_HEADER]), &header) != OK)
-		header = (struct output_index_header){0}; /* no index, so no gaps */
-	bool out_in_gap = skip_gap(reader, STREAM_OUT, &header),
-	     err_in_gap = skip_gap(reader, STREAM_ERR, &header);
-	if (out_in_gap || err_in_gap) {
+	if (output_reply_skip_gaps(&reader->reply, &reader->header)) {
 		set_state(server, reader, READER_DUE);
 		return;
 	}
-	skip_missing_tail(reader, STREAM_OUT);
-	skip_missing_tail(reader, STREAM_ERR);
-	trim_to_index(reader);
-	chunk.index = buffer_bytes(&reader->buffers[READ_INDEX]);
-	for (uint32_t i = 0; i < STREAM_COUNT; i++) {
-		chunk.offset[i] = reader->offset[i];
-		chunk.body[i] = buffer_bytes(&reader->buffers[READ_OUT + i]);
-		chunk.total[i] = max_u64(size[i], chunk.offset[i] + chunk.body[i].len);
+	const struct output_chunk chunk = output_reply_finish(&reader->reply);
+	bool progressed = false;
+
+	for (uint32_t i = 0; i < STREAM_COUNT; i++)
 		progressed = progressed || chunk.body[i].len > 0 ||
-			     chunk.offset[i] != reader->request.offset[i];
-		chunk.eof = chunk.eof && is_at_eof(reader, i, size[i]);
-	}
-	if (reader->ended && reader->file_missing && !progressed && !chunk.eof) {
-		fail_reader(server, reader, "job output was removed from the worker's disk",
-			    outbox);
+			     chunk.offset[i] != reader->reply.request.offset[i];
+	if (reader->reply.ended && reader->reply.file_missing && !progressed && !chunk.eof) {
+		fail_reader(server, reader, ERROR_REMOVED, outbox);
 		return;
 	}
-	const bool responds = progressed || reader->ended || now_us >= reader->deadline_us;
+	const bool responds = progressed || reader->reply.ended || now_us >= reader->deadline_us;
 
 	renew_hold(server, reader, responds ? &chunk : NULL, now_us, outbox);
 	if (responds)
@@ -422,12 +344,14 @@ static void complete_read(struct output_server *server, struct output_reader *re
 	bool pending = false;
 
 	reader->tokens[part] = 0;
-	if (err == OK)
-		err = buffer_append(&reader->buffers[part], event->read.body);
-	/* A missing file is normal for an empty stream. */
-	if (err != OK && (part == READ_OUT || part == READ_ERR))
-		reader->file_missing =
-			reader->file_missing || reader->final_entry.size[part - READ_OUT] > 0;
+	if (err == OK && part == READ_HEADER)
+		err = output_index_header_decode(event->read.body, &reader->header);
+	else if (err == OK)
+		err = buffer_append(&reader->reply.parts[part], event->read.body);
+	/* A missing file is normal for an empty stream. Without an index, there are no gaps. */
+	if (err != OK && (part == PART_OUT || part == PART_ERR))
+		reader->reply.file_missing = reader->reply.file_missing ||
+					     reader->reply.final_entry.size[part - PART_OUT] > 0;
 	for (uint32_t i = 0; i < READ_COUNT; i++)
 		pending = pending || reader->tokens[i] != 0;
 	if (!pending)
@@ -438,22 +362,62 @@ static void send_results(struct output_server *server, struct output_reader *rea
 			 const struct event *event, struct outbox *outbox)
 {
 	const struct bytes data = event->read.body;
-	const uint64_t offset = reader->offset[STREAM_OUT];
-	const struct attempt attempt = reader->request.attempt;
+	const uint64_t offset = reader->reply.offset[STREAM_OUT];
+	const struct attempt attempt = reader->reply.request.attempt;
 
-	if (reader->request.was_damaged)
+	if (reader->reply.request.was_damaged)
 		outbox_log(outbox, LOG_LEVEL_WARN,
 			   "a client reports that result files are damaged: file=%s",
 			   spool_path(attempt, RESULTS_FILE).s);
 	if (data.len > 0)
-		needed_handle_read(server->spool, &reader->request, data.len, outbox);
-	const bool compresses = output_request_wants_compression(&reader->request,
+		needed_handle_read(server->spool, &reader->reply.request, data.len, outbox);
+	const bool compresses = output_request_wants_compression(&reader->reply.request,
 								 reader->purpose == PURPOSE_LOCAL);
 	AUTO_BUFFER frame = BUFFER_INIT(OUTPUT_CHUNK_MAX);
 	const struct output_chunk chunk =
 		output_chunk_of_results(data, offset, compresses ? server->compress : NULL, &frame);
 
 	send_chunk(server, reader, &chunk, outbox);
+}
+
+static void handle_export_read(struct output_server *server, struct output_reader *reader,
+			       const struct event *event, struct outbox *outbox)
+{
+	const enum export_progress progress =
+		reader->reply.ended ? output_export_handle_read(&reader->export, event)
+				    : EXPORT_UNREADABLE;
+	const struct output_chunk chunk = output_chunk_of_results(
+		buffer_bytes(&reader->export.chunk), reader->export.offset, NULL, NULL);
+	const struct rpc_response unreadable = {.code = EXIT_UNAVAILABLE,
+						.error = BYTES("cannot read the job's output")};
+
+	switch (progress) {
+	case EXPORT_READS:
+		continue_export(server, reader, outbox);
+		break;
+	case EXPORT_DONE:
+		send_chunk(server, reader, &chunk, outbox);
+		break;
+	case EXPORT_EVICTED:
+		fail_reader(server, reader, ERROR_REMOVED, outbox);
+		break;
+	case EXPORT_UNREADABLE:
+		outbox_respond(outbox, &reader->peer, reader->purpose, reader->request_id,
+			       unreadable);
+		free_reader(server, reader);
+		break;
+	}
+}
+
+static void dispatch_read(struct output_server *server, struct output_reader *reader, uint32_t part,
+			  const struct event *event, struct outbox *outbox)
+{
+	if (!reader->reply.request.results)
+		complete_read(server, reader, part, event, outbox);
+	else if (attempt_is_output(reader->reply.request.attempt))
+		handle_export_read(server, reader, event, outbox);
+	else
+		send_results(server, reader, event, outbox);
 }
 
 bool output_server_handle_read(struct output_server *server, const struct event *event,
@@ -464,10 +428,7 @@ bool output_server_handle_read(struct output_server *server, const struct event 
 	TAILQ_FOREACH (reader, &server->queues[READER_READING], queue)
 		for (uint32_t part = 0; part < READ_COUNT; part++)
 			if (reader->tokens[part] == event->read.token) {
-				if (reader->request.results)
-					send_results(server, reader, event, outbox);
-				else
-					complete_read(server, reader, part, event, outbox);
+				dispatch_read(server, reader, part, event, outbox);
 				return true;
 			}
 	return server->spool != NULL && lost_output_handle_read(server->spool, event);
@@ -506,7 +467,7 @@ void output_server_notify(struct output_server *server, struct attempt attempt)
 {
 	for (struct output_reader *reader = request_table_find(&server->readers, attempt.job);
 	     reader != NULL; reader = request_table_next(&server->readers, reader->slot)) {
-		if (!attempt_equal(reader->request.attempt, attempt))
+		if (!attempt_equal(reader->reply.request.attempt, attempt))
 			continue;
 		reader->notified = true;
 		if (reader->state == READER_WAITING)
@@ -518,11 +479,12 @@ static void serve_reader(struct output_server *server, struct output_reader *rea
 			 uint64_t now_us, struct spool *spool, struct outbox *outbox)
 {
 	if (!find_output(spool, reader) && !find_failed_resolver(spool, reader)) {
-		if (reader->request.hold.duration_s == 0) /* it can date from an earlier attempt */
+		if (reader->reply.request.hold.duration_s ==
+		    0) /* it can date from an earlier attempt */
 			renew_hold(server, reader, NULL, now_us, outbox);
 		fail_reader(
 			server, reader,
-			reader->request.results
+			reader->reply.request.results
 				? "it does not have them; they may have been fetched or deleted, "
 				  "or have expired"
 				: "this worker has no output for that attempt; it may have expired",
@@ -532,6 +494,20 @@ static void serve_reader(struct output_server *server, struct output_reader *rea
 	start_reads(server, reader, outbox);
 	if (reader->empty) /* no read was needed */
 		finish_reads(server, reader, now_us, outbox);
+}
+
+/* The director takes chunks only in order, and some chunks of output take more reads than others. */
+static bool follows_other_export(const struct output_server *server,
+				 const struct output_reader *reader)
+{
+	const struct attempt attempt = reader->reply.request.attempt;
+	const struct output_reader *other;
+
+	TAILQ_FOREACH (other, &server->queues[READER_READING], queue)
+		if (attempt_is_output(attempt) &&
+		    attempt_equal(other->reply.request.attempt, attempt))
+			return true;
+	return false;
 }
 
 void output_server_turn(struct output_server *server, uint64_t now_us, struct spool *spool,
@@ -547,7 +523,7 @@ void output_server_turn(struct output_server *server, uint64_t now_us, struct sp
 		next = TAILQ_NEXT(reader, queue);
 		if (reader->peer.link != 0 && find_congested(server, reader->peer.link) != NULL)
 			set_state(server, reader, READER_PAUSED);
-		else
+		else if (!follows_other_export(server, reader))
 			serve_reader(server, reader, now_us, spool, outbox);
 	}
 	reader_holds_turn(spool, now_us, outbox);

@@ -19,7 +19,7 @@
 #include "core/base/request_table.h"
 #include "core/machine/event.h"
 #include "core/machine/outbox.h"
-#include "sched/proto/messages/output_protocol.h"
+#include "sched/worker/output_export.h"
 #include "sched/worker/spool.h"
 
 enum output_reader_state {
@@ -30,9 +30,9 @@ enum output_reader_state {
 	READER_STATE_COUNT
 };
 
-/* In read order. A gap is recorded in the header before the data is removed, so reading the header
- * last reveals any hole in the data just read. */
-enum { READ_INDEX, READ_OUT, READ_ERR, READ_HEADER, READ_COUNT };
+/* Each output_part is read, and then the index's header. A gap is recorded there before the data is
+ * removed, so reading it last reveals any hole in the data just read. */
+enum { READ_HEADER = OUTPUT_PART_COUNT, READ_COUNT };
 
 struct output_reader {
 	enum output_reader_state state;
@@ -41,15 +41,12 @@ struct output_reader {
 	struct peer peer;
 	enum link_purpose purpose;
 	uint64_t request_id;
-	struct output_request request;
-	uint64_t offset[STREAM_COUNT]; /* as requested, or moved past a gap */
+	struct output_reply reply;
+	struct output_index_header header;
+	struct output_export export; /* for ATTEMPT_OUTPUT */
 	uint64_t deadline_us;
 	uint64_t tokens[READ_COUNT];
-	struct buffer buffers[READ_COUNT];
-	bool file_missing;                     /* a non-empty stream's file could not be read */
-	bool ended;                            /* the attempt had ended before the reads began */
-	struct output_index_entry final_entry; /* if so, its end time and sizes */
-	bool empty;                            /* it is still starting, or has left no files */
+	bool empty;           /* the attempt is still starting, or has left no files */
 	bool running;         /* the keeper had started it before the reads began */
 	bool notified;        /* during the reads */
 	bool has_told_keeper; /* of the request's hold */

@@ -205,7 +205,9 @@ static void add_output(struct worker *w, uint64_t cutoff_wall_us)
 {
 	struct worker_result_checks *checks = &w->result_checks;
 
-	for (struct output_cursor output = {0}; needed_output_next(&w->spool, &output);) {
+	for (struct output_cursor cursor = {0}; needed_output_next(&w->spool, &cursor);) {
+		const struct stored_output output = cursor.output;
+
 		if (output.ended_wall_us >= cutoff_wall_us)
 			continue;
 		GROW(checks->items, checks->capacity, checks->count + 1, 16);

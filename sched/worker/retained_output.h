@@ -31,6 +31,12 @@ static inline bool stored_result_is_needed(const struct stored_result *result)
 	return result->state == RESULT_NEEDED || result->state == RESULT_SENT;
 }
 
+/* Of an attempt's output, in memory only (movable_files.h). */
+struct output_move {
+	uint8_t state; /* enum move_state */
+	bool was_read;
+};
+
 struct retained_output {
 	struct attempt attempt;
 	uint64_t ended_wall_us;
@@ -40,6 +46,7 @@ struct retained_output {
 	uint32_t owner;       /* as in struct spool_entry */
 	bool is_needed;       /* likewise */
 	uint8_t output_class; /* enum output_class, while it is evictable */
+	struct output_move output_move;
 };
 
 /* Starts as zero. */

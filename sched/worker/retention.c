@@ -153,22 +153,25 @@ bool worker_will_save_results(const struct worker *w)
 	return false;
 }
 
-void worker_encode_results(const struct worker *w, struct buffer *out)
+static void encode_files(const struct worker *w, bool with_output, struct buffer *out)
 {
 	struct held_results results = {.worker = w->self, .runs_hooks = hooks_are_running(w)};
 	AUTO_BUFFER states = BUFFER_INIT(HELD_RESULTS_MAX);
 	AUTO_BUFFER jobs = BUFFER_INIT(HELD_RESULTS_MAX * sizeof(struct id));
 
 	memcpy(results.name, w->name, sizeof(results.name));
-	const struct needed_total usage = needed_list_unmoved(&w->spool, &jobs);
-
-	results.jobs = buffer_bytes(&jobs);
-	/* The size of files that could not be packed is not known, and 0 is not shown. */
-	results.bytes = id_is_none(needed_find_unpacked(&w->spool)) ? usage.bytes : 0;
-	results.unlisted = usage.count - (uint32_t)held_results_count(&results);
-	results.is_moving = moves_list_states(w, &states);
-	results.move_states = buffer_bytes(&states);
+	moves_list_files(w, with_output, &results, &jobs, &states);
 	for (uint32_t i = w->spool.idle_count; i < w->spool.count; i++)
 		results.running += will_save_results(w->spool.entries[i]);
 	must_ok(held_results_encode(&results, out));
+}
+
+void worker_encode_results(const struct worker *w, struct buffer *out)
+{
+	encode_files(w, true, out);
+}
+
+void worker_encode_archives(const struct worker *w, struct buffer *out)
+{
+	encode_files(w, false, out);
 }

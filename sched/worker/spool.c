@@ -306,7 +306,8 @@ static void retain_output_only(struct spool *s, struct spool_entry *entry)
 					       .bytes = entry->disk_bytes,
 					       .results = entry->results,
 					       .owner = entry->owner,
-					       .is_needed = entry->is_output_needed};
+					       .is_needed = entry->is_output_needed,
+					       .output_move = entry->output_move};
 
 	if (stored_result_is_needed(&entry->results) && s->is_loading)
 		retained_outputs_append(&s->needed, &output);

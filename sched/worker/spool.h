@@ -133,7 +133,8 @@ struct spool_entry {
 	struct resource_usage usage;
 	uint64_t disk_bytes; /* estimated */
 	struct stored_result results;
-	bool is_output_needed;      /* see needed_output.h */
+	bool is_output_needed; /* see needed_output.h */
+	struct output_move output_move;
 	enum file_fault file_fault; /* CLOSING: as the keeper has reported it */
 	enum end_reason end_reason; /* see spool_entry_set_reason() */
 	enum save_failure save_failure;

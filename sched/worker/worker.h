@@ -152,15 +152,19 @@ bool worker_take_input_room(struct worker *w, uint64_t *bytes);
 /* The input of the latest attempt that ended as if witan-files had failed, once. */
 bool worker_take_suspect_input(struct worker *w, struct job_files *out);
 
-/* Append the response to RPC_NODE_RESULTS. */
+/* Append the response to RPC_NODE_RESULTS, with or without needed output. */
 void worker_encode_results(const struct worker *w, struct buffer *out);
+void worker_encode_archives(const struct worker *w, struct buffer *out);
 /* Count the ended attempts whose checkpoint the director has yet to copy. */
 uint32_t worker_pending_checkpoints(const struct worker *w);
-/* Have the needed results copied to the schedulers from now on, because the node leaves. */
+/* Have the needed files and unread output copied to the schedulers from now on, because the node leaves. */
 void worker_move_results(struct worker *w, uint64_t now_us);
-/* Whether it is worth waiting for that. */
+/* Whether it is worth waiting for the needed files, and for the cache. */
 bool worker_is_moving_results(const struct worker *w, uint64_t now_us);
+bool worker_is_moving_cache(const struct worker *w, uint64_t now_us);
+/* Whether it has the only copy of needed results or output. */
 bool worker_holds_results(const struct worker *w);
+struct uncopied_output worker_find_uncopied_output(const struct worker *w);
 /* Whether an attempt with result files has yet to end. */
 bool worker_will_save_results(const struct worker *w);
 /* During a drain, try the moves that have failed again. */

@@ -467,6 +467,7 @@ static void answer_read(struct sim *s, struct host *h, const struct operation *o
 	e.read.token = op->token;
 	e.read.err = f ? OK : ERR_NOT_FOUND;
 	e.read.free_bytes = op->len == 0 && h->files->full;
+	e.read.file_size = op->len == 0 && f ? f->live.len : 0;
 	if (f && op->at < f->live.len) {
 		uint64_t have = f->live.len - op->at;
 		e.read.body.len = have < op->len ? (size_t)have : op->len;

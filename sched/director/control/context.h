@@ -78,6 +78,7 @@ struct director {
 	struct limit_records_state *limit_records;
 	struct line_records_state *line_records;
 	struct outage_grace_state *outage_grace;
+	struct output_moves_state *output_moves;
 	struct read_fence_state *read_fence;
 	struct reboots_state *reboots;
 	struct reports_state *reports;

@@ -338,6 +338,13 @@ uint64_t txn_applied_position(const struct director *d)
 	return d->txn->applied_position;
 }
 
+bool txn_is_uncommitted(const struct director *d, uint64_t batch_token)
+{
+	const struct pending_batch *oldest = TAILQ_FIRST(&d->batches.list);
+
+	return oldest && oldest->token <= batch_token;
+}
+
 bool txn_last_commit_failed(const struct director *d)
 {
 	return d->txn->last_commit_failed;

@@ -75,6 +75,8 @@ uint64_t txn_deadline_us(const struct director *d);
 
 /* The log position of the last applied batch. */
 uint64_t txn_applied_position(const struct director *d);
+/* Whether that batch, or an earlier one, has yet to commit or fail. */
+bool txn_is_uncommitted(const struct director *d, uint64_t batch_token);
 bool txn_last_commit_failed(const struct director *d);
 /* Whether a commit has just failed. */
 bool txn_is_backing_off(const struct director *d);

@@ -14,7 +14,6 @@
 #include "sched/director/control/results/holders.h"
 #include "sched/director/control/results/result_moves.h"
 #include "sched/director/control/results/spare_copies.h"
-#include "sched/director/control/results/unread_output.h"
 #include "sched/director/control/role/standbys.h"
 #include "sched/director/control/workers/announce.h"
 #include "sched/director/control/workers/drains.h"
@@ -545,11 +544,7 @@ void rpc_handle_worker_results(struct director *d, const struct rpc_request *req
 		return;
 	struct sole_files found = find_for_caller(d, worker, &args, &reply->caller);
 	struct held_results results = describe_copies(worker, &found);
-	struct id sweeps[UNREAD_LISTED_MAX];
 
-	if (args.action == WORKER_ACTION_QUERY)
-		results.unread_arrays = bytes_of(sweeps, unread_output_list(d, worker->id, sweeps) *
-								 sizeof(*sweeps));
 	/* A leave waits for as long as it hears that a count is pending. */
 	if (args.action == WORKER_ACTION_LEAVE && held_results_are_pending(&results) &&
 	    !result_moves_can_commit(d))

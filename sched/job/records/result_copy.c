@@ -1,6 +1,7 @@
 /* The codec and the keys of result copies. */
 #include "sched/job/records/result_copy.h"
 
+#include "core/base/bytes_ops.h"
 #include "core/base/codec.h"
 
 CODEC_ADAPTERS(blob_id, struct blob_id, blob_id_encode(p, value), *value = blob_id_decode(u));
@@ -20,7 +21,8 @@ CODEC_CHECKED(result_copy, check_copy,
 	      FIELD_CUSTOM(blob, blob_id),
 	      FIELD_ENUM(state, COPY_STATE_COUNT),
 	      FIELD_BOOL(needed),
-	      FIELDS_IF_SET(FIELD_BOOL(is_spare)));
+	      FIELDS_IF_SET(FIELD_BOOL(is_spare)),
+	      FIELDS_IF_SET(FIELD_U64(expires_us)));
 
 struct state_key result_copy_key(struct attempt attempt)
 {
@@ -45,6 +47,19 @@ bool result_copy_find(const struct kv *map, struct attempt attempt, struct resul
 	return true;
 }
 
+bool result_copy_has_output(const struct kv *map, struct id job)
+{
+	const struct state_key first = result_copy_key((struct attempt){.job = job});
+	const struct bytes prefix = bytes_of(first.data, first.len - sizeof(uint32_t));
+	struct bytes key = prefix, record;
+	struct result_copy copy;
+
+	while (kv_next(map, key, &key, &record) == OK && bytes_has_prefix(key, prefix))
+		if (result_copy_decode(record, &copy) == OK && attempt_is_output(copy.attempt))
+			return true;
+	return false;
+}
+
 bool result_copy_is_kept(const struct kv *map, struct attempt attempt)
 {
 	struct result_copy copy;
@@ -63,6 +78,20 @@ bool result_copy_is_pinned(const struct result_copy *copy)
 {
 	return copy->needed && copy->blob.size > 0 &&
 	       (copy_state_is_stored(copy->state) || copy->state == COPY_UNREACHABLE);
+}
+
+enum move_state move_state_of_copy(const struct result_copy *copy, struct id director)
+{
+	static const enum move_state states[COPY_STATE_COUNT] = {
+		[COPY_REPLICATED] = MOVE_DONE,         [COPY_SINGLE] = MOVE_DONE,
+		[COPY_NO_QUOTA] = MOVE_NO_QUOTA,       [COPY_DISK_FAILED] = MOVE_DISK_FAILED,
+		[COPY_UNREACHABLE] = MOVE_UNREACHABLE, [COPY_LOST] = MOVE_UNREADABLE,
+		[COPY_DAMAGED] = MOVE_UNREADABLE,
+	};
+
+	if (copy->state == COPY_SINGLE && id_equal(copy->worker, director))
+		return MOVE_NO_SCHEDULER;
+	return states[copy->state];
 }
 
 const char *copy_state_reason(enum copy_state state)

@@ -1,9 +1,11 @@
 /* The record of the cluster's copy of one result archive, under the key `copy/` + job + step. The
- * copy is a blob of the job's owner on the schedulers, and holds the whole RESULTS_FILE. */
+ * copy is a blob of the job's owner on the schedulers, and holds the whole RESULTS_FILE. With
+ * ATTEMPT_OUTPUT in the step, it holds the attempt's output (sched/proto/exec/output_archive.h). */
 #pragma once
 
 #include "sched/job/records/state_key.h"
 #include "sched/proto/messages/worker_protocol.h"
+#include "sched/proto/results/result_moves.h"
 
 /* Stored format. From best to worst, apart from the first. */
 enum copy_state {
@@ -26,6 +28,7 @@ struct result_copy {
 	bool needed; /* otherwise schedulers may evict the blob, and `state` is out of date */
 	/* It has released no original. Without `needed`, it is evicted only after the cache. */
 	bool is_spare;
+	uint64_t expires_us; /* of output that is cache: when its worker would delete it, or 0 */
 };
 
 struct state_key result_copy_key(struct attempt attempt);
@@ -33,6 +36,8 @@ MUST_USE enum err result_copy_encode(const struct result_copy *copy, struct buff
 MUST_USE enum err result_copy_decode(struct bytes record, struct result_copy *out);
 /* Returns false unless there is a record for exactly this attempt. */
 bool result_copy_find(const struct kv *map, struct attempt attempt, struct result_copy *out);
+/* Whether any step of the job has a record for its output. */
+bool result_copy_has_output(const struct kv *map, struct id job);
 /* Whether a scheduler has a copy that it must keep. */
 bool result_copy_is_kept(const struct kv *map, struct attempt attempt);
 
@@ -45,6 +50,8 @@ static inline bool copy_state_is_stored(enum copy_state state)
 bool copy_state_is_outstanding(enum copy_state state);
 /* Whether the schedulers must keep the blob. */
 bool result_copy_is_pinned(const struct result_copy *copy);
+/* For the worker, if it were to leave now. */
+enum move_state move_state_of_copy(const struct result_copy *copy, struct id director);
 /* For users: why the state is not COPY_REPLICATED. */
 const char *copy_state_reason(enum copy_state state);
 

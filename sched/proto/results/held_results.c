@@ -50,9 +50,11 @@ CODEC(held_results,
       FIELDS_IF_SET(FIELD_ENUM(leave, LEAVE_STATE_COUNT)),
       FIELDS_IF_SET(FIELD_BOOL(runs_hooks)),
       FIELDS_IF_SET(FIELD_U32(unlisted)),
-      FIELDS_IF_SET(FIELD_BIN(unread_arrays, FRAME_MAX)),
-      FIELDS_IF_SET(FIELD_STR(definitions)));
+      FIELDS_IF_SET(FIELD_BIN(unused, FRAME_MAX)),
+      FIELDS_IF_SET(FIELD_STR(definitions)),
+      FIELDS_IF_SET(FIELD_U32(uncopied.count), FIELD_ID(uncopied.job), FIELD_U32(uncopied.state)));
 
 CODEC(held_results_request,
       FIELD_BOOL(release),
-      FIELDS_IF_SET(FIELD_BOOL(retry), FIELD_BOOL(of_leave)));
+      FIELDS_IF_SET(FIELD_BOOL(retry), FIELD_BOOL(of_leave)),
+      FIELDS_IF_SET(FIELD_BOOL(with_output)));

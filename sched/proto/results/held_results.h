@@ -21,6 +21,13 @@ enum leave_state {
 	LEAVE_STATE_COUNT,
 };
 
+/* The unread output that a leave could not copy. It is cache, so the node goes without it. */
+struct uncopied_output {
+	uint32_t count; /* of attempts */
+	struct id job;  /* of one of them */
+	uint32_t state; /* its enum move_state */
+};
+
 struct held_results {
 	struct id worker;
 	char name[NAME_MAX_LEN + 1];
@@ -33,11 +40,11 @@ struct held_results {
 	enum leave_state leave;
 	bool runs_hooks;   /* such as the last job's epilog, for which a drain waits too */
 	uint32_t unlisted; /* the results for which `jobs` has no room */
-	/* From the director, for a query: the ids of arrays whose unread output is on the worker. */
-	struct bytes unread_arrays;
+	struct bytes unused;
 	/* For users: the services and calendar entries whose uploads are among the files. In `jobs`,
 	 * id_none stands for each, and for files that the director has yet to count. */
 	char definitions[HELD_DEFINITIONS_TEXT_MAX];
+	struct uncopied_output uncopied; /* with LEAVE_STATE_GOING */
 };
 
 static inline size_t held_results_count(const struct held_results *results)
@@ -61,9 +68,10 @@ MUST_USE enum err held_results_encode(const struct held_results *results, struct
 MUST_USE enum err held_results_decode(struct bytes body, struct held_results *out);
 
 struct held_results_request {
-	bool release;  /* first stop protecting some of the results; repeat it for the rest */
-	bool retry;    /* first begin a new round of moves, if the worker is draining */
-	bool of_leave; /* list those that the latest leave could not move, and give its state */
+	bool release;     /* first stop protecting some of the results; repeat it for the rest */
+	bool retry;       /* first begin a new round of moves, if the worker is draining */
+	bool of_leave;    /* list those that the latest leave could not move, and give its state */
+	bool with_output; /* also list the jobs with needed output */
 };
 
 MUST_USE enum err held_results_request_encode(const struct held_results_request *request,

@@ -7,7 +7,8 @@
 CODEC_TABLE(result_move, result_move,
 	    FIELDS_ATTEMPT(attempt),
 	    FIELD_U32(keep_s),
-	    FIELD_ENUM(state, MOVE_STATE_COUNT));
+	    FIELD_ENUM(state, MOVE_STATE_COUNT),
+	    FIELDS_IF_SET(FIELD_U64(bytes)));
 
 CODEC(result_moves,
       FIELDS_FENCE(fence),
@@ -34,5 +35,6 @@ const char *move_state_reason(uint32_t state)
 				   "delete-results`"),
 	};
 
+	state &= ~MOVE_OF_OUTPUT;
 	return state < MOVE_STATE_COUNT ? reasons[state] : "not moved";
 }

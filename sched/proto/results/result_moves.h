@@ -1,10 +1,12 @@
-/* Copies the needed results of a worker that is drained or leaves to the schedulers.
+/* Copies the needed files of a worker that is drained or leaves to the schedulers.
  *
  *     director --FRAME_MOVE_STATES, empty--> worker      repeated while the worker is draining
- *     worker   --FRAME_MOVE_REQUEST-------> director     repeated while it has such results
+ *     worker   --FRAME_MOVE_REQUEST-------> director     repeated while it has such files
  *     director --FRAME_MOVE_STATES--------> worker       the same list, with the state of each
  *
- * A worker that leaves begins by itself. The copies are those of sched/job/records/result_copy.h. */
+ * A worker that leaves begins by itself, and also offers its unread output, as cache. An attempt stands
+ * for its results, or with ATTEMPT_OUTPUT for its output. The copies are those of
+ * sched/job/records/result_copy.h. */
 #pragma once
 
 #include "sched/proto/messages/worker_protocol.h"
@@ -34,6 +36,9 @@ enum move_state {
 	MOVE_STATE_COUNT,
 };
 
+/* Only in held_results: added to the state of a move of output that has failed. */
+#define MOVE_OF_OUTPUT 0x80u
+
 /* Whether the director tries again in each round. */
 static inline bool move_state_is_retried(uint32_t state)
 {
@@ -44,6 +49,7 @@ struct result_move {
 	struct attempt attempt;
 	uint32_t keep_s;       /* how much longer the worker would keep them */
 	enum move_state state; /* in a request, the last that the worker was told */
+	uint64_t bytes;        /* in a request: about the size of the copy */
 };
 
 struct result_moves {

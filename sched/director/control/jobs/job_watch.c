@@ -17,6 +17,7 @@
 #include "sched/director/control/results/replication.h"
 #include "sched/director/control/role/failover.h"
 #include "sched/director/model/waiter.h"
+#include "sched/job/records/result_copy.h"
 
 /* What users see of a waiting element changes with its array, whose commits do not wake it. */
 #define WAITING_ELEMENT_POLL_MS 1000u
@@ -135,7 +136,8 @@ static void send_status(struct director *d, const struct job_view *view,
 	status.copy_is_pending = copies.has_pending;
 	status.copy_has_failed = copies.has_failed;
 	if (!id_is_none(job.worker)) {
-		status.worker_is_removed = worker_table_is_removed(&d->workers, job.worker);
+		status.worker_is_removed = worker_table_is_removed(&d->workers, job.worker) &&
+					   !result_copy_has_output(d->map, job.id);
 		failover_node_name(d, job.worker, status.worker_name);
 	}
 	status.end_reason = job.end_reason;

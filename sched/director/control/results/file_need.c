@@ -93,7 +93,9 @@ static struct file_need need_of_output(const struct director *d, const struct jo
 {
 	if (!output_terms_is_needed(d, entry))
 		return (struct file_need){.verdict = FILE_CACHE};
-	return (struct file_need){.verdict = FILE_NEEDED, .for_owner = entry->ended};
+	return (struct file_need){.verdict = FILE_NEEDED,
+				  .for_owner = entry->ended,
+				  .is_spare = entry->ended && !job_index_as_array(&d->jobs, entry)};
 }
 
 struct file_need file_need(const struct director *d, const struct job_entry *entry,

@@ -33,6 +33,12 @@ struct file_need {
 	bool is_spare; /* otherwise they are to have a copy that yields to uploads (spare_copies.h) */
 };
 
+/* Of the file that a copy or a move is about. */
+static inline enum file_kind file_kind_of_copy(struct attempt attempt)
+{
+	return attempt_is_output(attempt) ? FILE_OUTPUT : FILE_RESULTS;
+}
+
 /* For a job, an element or an array. */
 struct file_need file_need(const struct director *d, const struct job_entry *entry,
 			   enum file_kind kind);

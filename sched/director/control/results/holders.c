@@ -10,7 +10,7 @@
 #include "sched/director/control/role/standbys.h"
 #include "sched/director/control/txn.h"
 #include "sched/job/arrays/row_files.h"
-#include "sched/job/records/result_sources.h"
+#include "sched/job/records/output_sources.h"
 #include "sched/proto/results/result_moves.h"
 
 struct search {
@@ -76,9 +76,10 @@ static enum move_state state_of_source(const struct search *search, const struct
 		return MOVE_NOT_BEGUN;
 	if (is_stored(&copy))
 		return MOVE_DONE;
-	const bool awaits_pin = copy.is_spare && copy_state_is_stored(copy.state) &&
-				file_need(search->d, entry, FILE_RESULTS).is_spare &&
-				!worker_entry_is_live(search->node);
+	const bool awaits_pin =
+		copy.is_spare && copy_state_is_stored(copy.state) &&
+		file_need(search->d, entry, file_kind_of_copy(source->attempt)).is_spare &&
+		!worker_entry_is_live(search->node);
 
 	return awaits_pin ? MOVE_PENDING : MOVE_NOT_BEGUN;
 }
@@ -104,6 +105,38 @@ static bool has_needed_results(const struct director *d, const struct job_entry 
 	       result_sources_await_attempt(&job);
 }
 
+/* Reads the job's record only if it has such output. Returns the number of sources. */
+static uint32_t list_needed_output(const struct director *d, const struct job_entry *entry,
+				   struct result_source out[STEPS_MAX])
+{
+	struct job job;
+
+	if (entry->unread_kib == 0 || !file_is_needed(d, entry, FILE_OUTPUT) ||
+	    txn_read_job(d, entry, &job) != OK)
+		return 0;
+	return output_sources_list(&job, out);
+}
+
+static enum move_state state_of_sources(const struct search *search, const struct job_entry *entry,
+					const struct result_source *sources, uint32_t count)
+{
+	for (uint32_t i = count; i-- > 0;) {
+		const enum move_state state = state_of_source(search, entry, &sources[i]);
+
+		if (state != MOVE_DONE)
+			return state;
+	}
+	return MOVE_DONE;
+}
+
+static enum move_state state_of_output(const struct search *search, const struct job_entry *entry)
+{
+	struct result_source sources[STEPS_MAX];
+	const uint32_t count = search->owner ? 0 : list_needed_output(search->d, entry, sources);
+
+	return state_of_sources(search, entry, sources, count);
+}
+
 static enum move_state state_of_job(const struct search *search, const struct job_entry *entry)
 {
 	struct result_source sources[STEPS_MAX];
@@ -117,13 +150,7 @@ static enum move_state state_of_job(const struct search *search, const struct jo
 	if (search->owner &&
 	    (!entry->ended || !owner_allows_job(search->d->map, &job, search->owner)))
 		return MOVE_DONE;
-	for (uint32_t i = result_sources_list(&job, sources); i-- > 0;) {
-		const enum move_state state = state_of_source(search, entry, &sources[i]);
-
-		if (state != MOVE_DONE)
-			return state;
-	}
-	return MOVE_DONE;
+	return state_of_sources(search, entry, sources, result_sources_list(&job, sources));
 }
 
 static void search_worker(struct search *search)
@@ -133,8 +160,10 @@ static void search_worker(struct search *search)
 	for (uint32_t i = 0; i < order->count && search->found.states.len < HELD_RESULTS_MAX; i++) {
 		const struct job_entry *entry = order->slots[i].entry;
 
-		if (entry)
-			add_job(search, entry->id, state_of_job(search, entry));
+		if (!entry)
+			continue;
+		add_job(search, entry->id, state_of_job(search, entry));
+		add_job(search, entry->id, state_of_output(search, entry));
 	}
 }
 
@@ -147,7 +176,8 @@ static bool is_needed(const struct search *search, const struct file_user *user)
 		return search->wants_inputs;
 	const struct job_entry *entry = job_index_find(&search->d->jobs, user->job);
 
-	return entry && has_needed_results(search->d, entry);
+	return entry && (has_needed_results(search->d, entry) ||
+			 file_is_needed(search->d, entry, FILE_OUTPUT));
 }
 
 static void add_sole_file(void *context, const struct file_user *user, bool is_pending)
@@ -244,11 +274,9 @@ static uint32_t list_sources(const struct director *d, const struct job_entry *e
 	return 1;
 }
 
-static void mark_sources(struct director *d, const struct job_entry *entry)
+static void mark_sources(struct director *d, const struct result_source *sources, uint32_t count)
 {
-	struct result_source sources[STEPS_MAX];
-
-	for (uint32_t i = list_sources(d, entry, sources); i-- > 0;) {
+	for (uint32_t i = 0; i < count; i++) {
 		struct result_copy copy = {.state = COPY_PENDING};
 
 		(void)result_copy_find(d->map, sources[i].attempt, &copy);
@@ -272,6 +300,8 @@ static bool has_sole_pinned_files(const struct director *d, const struct worker_
 
 void holders_mark_workers(struct director *d)
 {
+	struct result_source sources[STEPS_MAX];
+
 	for (uint32_t i = 0; i < d->workers.count; i++) {
 		struct worker_entry *node = d->workers.entries[i];
 
@@ -287,6 +317,7 @@ void holders_mark_workers(struct director *d)
 		if (entry->has_checkpoint_holder)
 			mark_worker(d, find_checkpoint(d, entry));
 		if (!job_index_as_array(&d->jobs, entry) && has_needed_results(d, entry))
-			mark_sources(d, entry);
+			mark_sources(d, sources, list_sources(d, entry, sources));
+		mark_sources(d, sources, list_needed_output(d, entry, sources));
 	}
 }

@@ -59,13 +59,6 @@ static void push_checkpoint(struct copy_stack *stack, const struct job_entry *en
 						  .origin = origin});
 }
 
-static bool is_uncommitted(const struct director *d, uint64_t batch_token)
-{
-	const struct pending_batch *oldest = TAILQ_FIRST(&d->batches.list);
-
-	return oldest && oldest->token <= batch_token;
-}
-
 static void result_copies_fini(struct director *d)
 {
 	free(d->result_copies->fresh.items);
@@ -114,9 +107,25 @@ static bool awaits_commit(const struct job_entry *entry)
 	return entry->has_checkpoint && !job_entry_is_committed(entry);
 }
 
+static bool has_expired(const struct director *d, const struct result_copy *copy)
+{
+	return copy->expires_us != 0 && d->wall_us >= copy->expires_us;
+}
+
+/* Otherwise its record goes when it is released. */
+static bool copy_stays_as_cache(const struct director *d, const struct result_copy *copy)
+{
+	if (attempt_is_output(copy->attempt))
+		return copy_state_is_stored(copy->state) && !has_expired(d, copy);
+	return !copy->is_spare;
+}
+
 static bool copy_is_due_for_release(const struct director *d, const struct job_entry *entry,
 				    const struct result_copy *copy)
 {
+	if (attempt_is_output(copy->attempt))
+		return (copy->needed || copy->is_spare || has_expired(d, copy)) &&
+		       !file_is_needed(d, entry, FILE_OUTPUT);
 	if (awaits_commit(entry))
 		return false;
 	if (copy->is_spare)
@@ -131,7 +140,8 @@ static void copy_note_in_entry(const struct director *d, struct job_entry *entry
 {
 	struct job job;
 
-	if (entry->has_copy || copy->is_spare || awaits_commit(entry))
+	if (entry->has_copy || copy->is_spare || attempt_is_output(copy->attempt) ||
+	    awaits_commit(entry))
 		return;
 	if (!entry->has_checkpoint) {
 		entry->has_copy = entry->ended && copy->needed;
@@ -295,7 +305,7 @@ static bool awaits_audit(const struct director *d)
 	const struct result_copies_state *state = d->result_copies;
 
 	return state->is_audit_wanted || has_audit_items(state) || count_audit_tasks(state) > 0 ||
-	       is_uncommitted(d, state->audit_token);
+	       txn_is_uncommitted(d, state->audit_token);
 }
 
 /* --- Records --- */
@@ -307,7 +317,7 @@ static uint32_t token_slot(struct id job)
 
 static bool is_slot_staged(const struct director *d, uint32_t slot)
 {
-	return is_uncommitted(d, d->result_copies->batch_tokens[slot]);
+	return txn_is_uncommitted(d, d->result_copies->batch_tokens[slot]);
 }
 
 void result_copies_stage(struct director *d, const struct result_copy *copy)
@@ -335,7 +345,7 @@ void result_copies_apply(struct director *d, struct bytes record)
 	const bool is_valid = result_copy_decode(record, &copy) == OK;
 	struct job_entry *entry = is_valid ? job_index_find(&d->jobs, copy.attempt.job) : NULL;
 
-	if (!entry)
+	if (!entry || attempt_is_output(copy.attempt))
 		return;
 	mark_dependents(d, entry);
 	copy_note_in_entry(d, entry, &copy);
@@ -351,6 +361,14 @@ static void count_if_pinned(struct result_copies_state *state, const struct resu
 		state->pinned_bytes += copy->blob.size;
 		state->pinned_count++;
 	}
+}
+
+void result_copies_stage_outcome(struct director *d, const struct copy_task *task,
+				 const struct result_copy *copy)
+{
+	if (!result_copy_is_pinned(&task->copy))
+		count_if_pinned(d->result_copies, copy);
+	result_copies_stage(d, copy);
 }
 
 /* Delete the records of jobs that are gone, and release the copies that are no longer needed.
@@ -392,12 +410,12 @@ static uint32_t sweep_records(struct director *d)
 		if (!complete)
 			continue;
 		state->release_token = pending_batches_current(&d->batches)->token;
-		if (entry && !copy.is_spare) {
+		if (entry && copy_stays_as_cache(d, &copy)) {
 			struct copy_task *outdated = find_task(state, copy.attempt);
 
 			if (outdated) /* its outcome would be based on the earlier record */
 				*outdated = state->tasks[--state->task_count];
-			copy.needed = false;
+			copy.needed = copy.is_spare = false;
 			result_copies_stage(d, &copy);
 		} else {
 			if (entry)
@@ -482,16 +500,24 @@ static void start_checkpoint_task(struct director *d, struct copy_item item)
 		running->awaited_since_us = task.awaited_since_us;
 }
 
+struct copy_task result_copies_make_task(const struct director *d, const struct job *job,
+					 struct attempt attempt, struct id worker)
+{
+	const struct owner owner = OWNER_OF(d->map, job);
+	struct copy_task task = {.copy = {.attempt = attempt, .worker = worker},
+				 .uid = job->uid,
+				 .owner_limit = owner_limits_stored_files(d->map, &owner)};
+
+	(void)result_copy_find(d->map, attempt, &task.copy);
+	return task;
+}
+
 static struct copy_task task_for_source(const struct director *d, const struct job *job,
 					const struct result_source *source, enum copy_origin origin)
 {
-	const struct owner owner = OWNER_OF(d->map, job);
-	struct copy_task task = {.copy = {.attempt = source->attempt, .worker = source->worker},
-				 .uid = job->uid,
-				 .origin = origin,
-				 .owner_limit = owner_limits_stored_files(d->map, &owner)};
+	struct copy_task task = result_copies_make_task(d, job, source->attempt, source->worker);
 
-	(void)result_copy_find(d->map, source->attempt, &task.copy);
+	task.origin = origin;
 	task.waits_for_room = result_sources_await_attempt(job) && task.copy.state == COPY_PENDING;
 	task.was_admitted = source->attempt.number < job->attempt && job->checkpoint.attempt > 0 &&
 			    copy_state_is_stored(task.copy.state);
@@ -599,9 +625,7 @@ static void finish_task(struct director *d, const struct copy_task *task,
 		mark_dependents(d, entry); /* their reason may say that they wait for the worker */
 	if (copy.state == task->copy.state && task->copy.needed && !task->copy.is_spare)
 		return;
-	if (!result_copy_is_pinned(&task->copy))
-		count_if_pinned(state, &copy);
-	result_copies_stage(d, &copy);
+	result_copies_stage_outcome(d, task, &copy);
 	if (task->origin != COPY_ORIGIN_REQUEST)
 		state->audit_token = pending_batches_current(&d->batches)->token;
 }
@@ -726,7 +750,28 @@ static bool is_release_pending(const struct director *d, const struct copy_task 
 	const struct result_copies_state *state = d->result_copies;
 
 	return (state->sweep_us != UINT64_MAX && state->swept_us <= task->awaited_since_us) ||
-	       is_uncommitted(d, state->release_token);
+	       txn_is_uncommitted(d, state->release_token);
+}
+
+struct copy_outcome result_copies_run_task(struct director *d, struct copy_task *task,
+					   copy_lookup *lookup, void *context)
+{
+	const struct worker_entry *worker = worker_table_find(&d->workers, task->copy.worker);
+
+	scheduler_records_enable(d);
+	task->worker_removed = !worker || !worker->registered;
+	task->is_scheduler_down =
+		result_copy_is_pinned(&task->copy) && scheduler_records_any_down(d);
+	task->pinned_bytes = d->result_copies->pinned_bytes;
+	task->pinned_count = d->result_copies->pinned_count;
+	task->is_release_pending = is_release_pending(d, task);
+	return lookup(context, task);
+}
+
+bool result_copies_is_on_director(const struct director *d, const struct result_copy *copy)
+{
+	return copy->blob.size > 0 &&
+	       (!d->config.has_blob || d->config.has_blob(d->config.context, &copy->blob));
 }
 
 void result_copies_run_tasks(struct director *d, copy_lookup *lookup, void *context)
@@ -739,15 +784,8 @@ void result_copies_run_tasks(struct director *d, copy_lookup *lookup, void *cont
 	for (uint32_t i = state->task_count; d->serving && i-- > 0;) {
 		struct copy_task task = state->tasks[i];
 		struct worker_entry *worker = worker_table_find(&d->workers, task.copy.worker);
-
-		scheduler_records_enable(d);
-		task.worker_removed = !worker || !worker->registered;
-		task.is_scheduler_down =
-			result_copy_is_pinned(&task.copy) && scheduler_records_any_down(d);
-		task.pinned_bytes = state->pinned_bytes;
-		task.pinned_count = state->pinned_count;
-		task.is_release_pending = is_release_pending(d, &task);
-		const struct copy_outcome outcome = lookup(context, &task);
+		const struct copy_outcome outcome =
+			result_copies_run_task(d, &task, lookup, context);
 		const bool is_routine_check = outcome.state == COPY_PENDING &&
 					      !outcome.reads_worker && task.copy.needed &&
 					      copy_state_is_stored(task.copy.state);

@@ -24,6 +24,16 @@ extern const struct director_module result_copies_module;
 void result_copies_audit_soon(struct director *d);
 bool result_copies_may_stage(const struct director *d);
 void result_copies_stage(struct director *d, const struct result_copy *copy);
+/* The same, for the record that a task has led to. */
+void result_copies_stage_outcome(struct director *d, const struct copy_task *task,
+				 const struct result_copy *copy);
+/* For the archive, as it is recorded. */
+struct copy_task result_copies_make_task(const struct director *d, const struct job *job,
+					 struct attempt attempt, struct id worker);
+/* Tell the task of the cluster's present state, and have the transfer core work on it. */
+struct copy_outcome result_copies_run_task(struct director *d, struct copy_task *task,
+					   copy_lookup *lookup, void *context);
+bool result_copies_is_on_director(const struct director *d, const struct result_copy *copy);
 /* Call when a copy may no longer be needed. */
 void result_copies_sweep_soon(struct director *d);
 void result_copies_worker_attached(struct director *d);

@@ -1,8 +1,9 @@
-/* Takes over the needed results of workers that are drained or leave. */
+/* Takes over the files of workers that are drained or leave. */
 #include "sched/director/control/results/result_moves.h"
 
 #include "sched/director/control/context.h"
 #include "sched/director/control/results/checkpoints.h"
+#include "sched/director/control/results/output_moves.h"
 #include "sched/director/control/results/result_copies.h"
 #include "sched/director/control/results/result_retention.h"
 #include "sched/director/control/role/failover.h"
@@ -25,19 +26,11 @@ void result_moves_remind(struct director *d, const struct worker_entry *worker)
 
 static enum move_state state_of_copy(const struct director *d, struct attempt attempt)
 {
-	static const enum move_state states[COPY_STATE_COUNT] = {
-		[COPY_REPLICATED] = MOVE_DONE,         [COPY_SINGLE] = MOVE_DONE,
-		[COPY_NO_QUOTA] = MOVE_NO_QUOTA,       [COPY_DISK_FAILED] = MOVE_DISK_FAILED,
-		[COPY_UNREACHABLE] = MOVE_UNREACHABLE, [COPY_LOST] = MOVE_UNREADABLE,
-		[COPY_DAMAGED] = MOVE_UNREADABLE,
-	};
 	struct result_copy copy;
 
 	if (!result_copy_find(d->map, attempt, &copy) || !copy.needed)
 		return MOVE_PENDING;
-	return copy.state == COPY_SINGLE && id_equal(copy.worker, d->config.self)
-		       ? MOVE_NO_SCHEDULER
-		       : states[copy.state];
+	return move_state_of_copy(&copy, d->config.self);
 }
 
 /* A worker forgets its failures when it begins a round. There may be room or a route by now. */
@@ -128,6 +121,8 @@ static enum move_state move_checkpoint(struct director *d, const struct result_m
 static enum move_state advance(struct director *d, const struct result_move *move,
 			       const struct worker_entry *worker)
 {
+	if (attempt_is_output(move->attempt))
+		return output_moves_advance(d, move, worker->id);
 	const enum move_state state = move_results(d, move, worker);
 
 	return state == MOVE_DONE ? move_checkpoint(d, move) : state;

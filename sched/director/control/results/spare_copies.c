@@ -6,11 +6,12 @@
 #include "sched/api/problem.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/results/file_need.h"
+#include "sched/director/control/results/output_moves.h"
 #include "sched/director/control/results/result_copies.h"
 #include "sched/director/control/role/schema_upgrade.h"
 #include "sched/director/control/role/standbys.h"
 #include "sched/director/control/txn.h"
-#include "sched/director/control/workers/scheduler_records.h"
+#include "sched/job/records/output_sources.h"
 
 #define TASKS_MAX 2u
 /* Most results are fetched sooner, and need no copy. */
@@ -41,11 +42,20 @@ struct spare_copies_state {
 	uint32_t task_count;
 };
 
-static bool is_wanted(const struct director *d, const struct job_entry *entry)
+static bool is_wanted(const struct director *d, const struct job_entry *entry, enum file_kind kind)
 {
-	if (!entry || (entry->results_fate == RESULTS_ABSENT && !entry->has_checkpoint))
+	if (!entry)
 		return false;
-	return file_need(d, entry, FILE_RESULTS).is_spare;
+	const bool may_exist = kind == FILE_OUTPUT ? entry->unread_kib > 0
+						   : entry->results_fate != RESULTS_ABSENT ||
+							     entry->has_checkpoint;
+
+	return may_exist && file_need(d, entry, kind).is_spare;
+}
+
+static bool is_any_wanted(const struct director *d, const struct job_entry *entry)
+{
+	return is_wanted(d, entry, FILE_RESULTS) || is_wanted(d, entry, FILE_OUTPUT);
 }
 
 static void schedule_pass(struct director *d, uint64_t delay_us)
@@ -63,7 +73,7 @@ static void spare_copies_start(struct director *d)
 
 void spare_copies_job_committed(struct director *d, const struct job_entry *entry)
 {
-	if (d->spare_copies->next_pass_us == UINT64_MAX && is_wanted(d, entry))
+	if (d->spare_copies->next_pass_us == UINT64_MAX && is_any_wanted(d, entry))
 		schedule_pass(d, PAUSE_US);
 }
 
@@ -86,15 +96,10 @@ static bool is_in_service(const struct director *d, struct id id)
 	return worker && (worker_entry_is_attached(worker) || worker_entry_is_live(worker));
 }
 
-static bool is_on_director(const struct director *d, const struct result_copy *copy)
-{
-	return copy->blob.size > 0 &&
-	       (!d->config.has_blob || d->config.has_blob(d->config.context, &copy->blob));
-}
-
 static bool is_good_spare(const struct director *d, const struct result_copy *copy)
 {
-	if (!copy->is_spare || !copy_state_is_stored(copy->state) || !is_on_director(d, copy))
+	if (!copy->is_spare || !copy_state_is_stored(copy->state) ||
+	    !result_copies_is_on_director(d, copy))
 		return false;
 	return !id_equal(copy->worker, d->config.self) ||
 	       (copy->state == COPY_REPLICATED && !d->spare_copies->pass.rechecks);
@@ -144,7 +149,10 @@ static enum spare_action choose_action(struct director *d, const struct job *job
 		return SPARE_NONE;
 	if (id_equal(copy->worker, d->config.self) && standbys_count(d) == 0)
 		return SPARE_NONE; /* no other machine could hold it */
-	if (is_on_director(d, copy) || take_room(d, job->results.bytes))
+	const uint64_t bytes =
+		attempt_is_output(copy->attempt) ? job->results.output_bytes : job->results.bytes;
+
+	if (result_copies_is_on_director(d, copy) || take_room(d, bytes))
 		return SPARE_MAKE;
 	pass->single_count++;
 	return SPARE_NONE;
@@ -160,22 +168,33 @@ static bool is_running(const struct spare_copies_state *state, struct attempt at
 	return false;
 }
 
+static uint32_t list_sources(const struct director *d, const struct job_entry *entry,
+			     const struct job *job, struct result_source out[2 * STEPS_MAX])
+{
+	uint32_t count = 0;
+
+	if (is_wanted(d, entry, FILE_RESULTS) &&
+	    (entry->ended || result_sources_await_attempt(job)))
+		count = result_sources_list(job, out);
+	if (is_wanted(d, entry, FILE_OUTPUT))
+		count += output_sources_list(job, out + count);
+	return count;
+}
+
 /* Returns false if the job has further sources, for which there is no free task. */
 static bool start_tasks(struct director *d, const struct job_entry *entry)
 {
 	struct spare_copies_state *state = d->spare_copies;
 	struct pass *pass = &state->pass;
-	struct result_source sources[STEPS_MAX];
+	struct result_source sources[2 * STEPS_MAX];
 	struct job job;
 
-	if (!is_wanted(d, entry))
+	if (!is_any_wanted(d, entry))
 		return true;
 	pass->result_count += pass->source == 0;
 	if (!job_entry_is_committed(entry) || txn_read_job(d, entry, &job) != OK)
 		return true;
-	if (!entry->ended && !result_sources_await_attempt(&job))
-		return true;
-	for (const uint32_t count = result_sources_list(&job, sources); pass->source < count;) {
+	for (const uint32_t count = list_sources(d, entry, &job, sources); pass->source < count;) {
 		if (state->task_count == TASKS_MAX)
 			return false;
 		const struct result_source *source = &sources[pass->source++];
@@ -230,8 +249,8 @@ static void continue_pass(struct director *d)
 
 /* --- Tasks --- */
 
-static void finish_task(struct director *d, const struct copy_task *task,
-			const struct copy_outcome *outcome)
+static void finish_task(struct director *d, const struct job_entry *entry,
+			const struct copy_task *task, const struct copy_outcome *outcome)
 {
 	struct pass *pass = &d->spare_copies->pass;
 	const bool is_stored = copy_state_is_stored(outcome->state);
@@ -242,6 +261,8 @@ static void finish_task(struct director *d, const struct copy_task *task,
 				   .state = outcome->state,
 				   .is_spare = true};
 
+	if (attempt_is_output(copy.attempt) && entry->results_keep_s > 0)
+		copy.expires_us = entry->ended_us + entry->results_keep_s * SECOND_US;
 	if (task->spare_action == SPARE_PIN) {
 		copy.needed = is_stored || (task->copy.needed && copy.state == COPY_UNREACHABLE);
 	} else if (!is_stored && !(is_new && copy.state >= COPY_LOST)) {
@@ -266,16 +287,13 @@ static bool run_task(struct director *d, struct copy_task *task, copy_lookup *lo
 {
 	const struct job_entry *entry = job_index_find(&d->jobs, task->copy.attempt.job);
 
-	if (!d->serving || !is_wanted(d, entry))
+	if (!d->serving || !is_wanted(d, entry, file_kind_of_copy(task->copy.attempt)) ||
+	    output_moves_include(d, task->copy.attempt))
 		return false;
-	scheduler_records_enable(d);
-	task->worker_removed = worker_table_is_removed(&d->workers, task->copy.worker);
-	task->is_scheduler_down =
-		result_copy_is_pinned(&task->copy) && scheduler_records_any_down(d);
-	const struct copy_outcome outcome = lookup(context, task);
+	const struct copy_outcome outcome = result_copies_run_task(d, task, lookup, context);
 
 	if (outcome.state != COPY_PENDING && may_run(d))
-		finish_task(d, task, &outcome);
+		finish_task(d, entry, task, &outcome);
 	return outcome.state == COPY_PENDING;
 }
 

@@ -1,4 +1,4 @@
-/* Gives each needed result a second copy, within a minute and while there is room.
+/* Gives needed results and output a second copy, within a minute and while there is room.
  *
  * A spare copy is on the director, and on another scheduler too if the director's own worker has the
  * original. It yields to uploads, and never releases the original. While the worker is lost, the copy

@@ -143,39 +143,3 @@ void unread_output_make_room(struct director *d)
 	job.progress.is_unread = false;
 	(void)txn_stage_job(d, array->entry, &job);
 }
-
-/* --- Workers that leave --- */
-
-/* A record has the end of each stream. */
-static bool has_output_on(const struct director *d, const struct array_state *array,
-			  struct id worker)
-{
-	struct job job;
-
-	for (enum element_outcome outcome = 0; outcome < ELEMENT_OUTCOME_COUNT; outcome++)
-		for (const struct job_entry *entry = job_list_first(&array->ended[outcome]); entry;
-		     entry = job_list_next(entry))
-			if (id_equal(entry->worker_id, worker) &&
-			    txn_read_job(d, entry, &job) == OK &&
-			    (job.out_size > job.out_tail.len || job.err_size > job.err_tail.len ||
-			     file_is_needed(d, entry, FILE_OUTPUT)))
-				return true;
-	return false;
-}
-
-uint32_t unread_output_list(const struct director *d, struct id worker,
-			    struct id out[UNREAD_LISTED_MAX])
-{
-	uint32_t count = 0;
-
-	for (uint32_t i = 1; i < d->jobs.arrays.capacity && count < UNREAD_LISTED_MAX; i++) {
-		const struct array_state *array = d->jobs.arrays.slots[i];
-
-		if (!array || !array->entry)
-			continue;
-		if ((is_unread(array) || file_is_needed(d, array->entry, FILE_OUTPUT)) &&
-		    has_output_on(d, array, worker))
-			out[count++] = array->job;
-	}
-	return count;
-}

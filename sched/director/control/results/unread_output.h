@@ -11,8 +11,6 @@
 #include "sched/director/model/job_index.h"
 #include "sched/job/job.h"
 
-#define UNREAD_LISTED_MAX 10u
-
 struct director;
 
 /* Decide whether the output of an attempt that has ended is needed, and add that to `job`. Returns the
@@ -34,6 +32,3 @@ bool unread_output_may_grow(const struct director *d, const struct array_state *
 bool unread_output_keeps_record(const struct director *d, const struct array_state *array);
 /* If the state is half full, give up the small output of the array with the most elements. */
 void unread_output_make_room(struct director *d);
-/* The arrays with unread output that only this worker has. Returns their number. */
-uint32_t unread_output_list(const struct director *d, struct id worker,
-			    struct id out[UNREAD_LISTED_MAX]);
