@@ -13,7 +13,7 @@
 #define HELD_DEFINITIONS_TEXT_MAX 160u
 
 /* Wire format. */
-enum leave_state {
+enum leave_progress {
 	LEAVE_STATE_NONE, /* it was not asked for */
 	LEAVE_STATE_WAITING,
 	LEAVE_STATE_GOING,
@@ -37,7 +37,7 @@ struct held_results {
 	bool is_moving;   /* it has move_states; see result_moves.h */
 	struct bytes
 		move_states; /* borrowed; while it is moving: an enum move_state for each job */
-	enum leave_state leave;
+	enum leave_progress leave;
 	bool runs_hooks;   /* such as the last job's epilog, for which a drain waits too */
 	uint32_t unlisted; /* the results for which `jobs` has no room */
 	struct bytes unused;
