@@ -58,17 +58,17 @@ static struct bytes encode_announcement(const struct element_rounds *r)
 	return ARGUMENTS(results_request_encode, &request);
 }
 
-static void send_announcement(const struct element_rounds *r)
+/* Nothing waits for the response, because the next round or batch repeats it. */
+static void announce(const struct element_rounds *r)
 {
 	(void)client_send(r->c, RPC_JOB_RESULTS, id_none, encode_announcement(r));
 }
 
-/* Every round and batch repeats this, because it expires and a new director does not know it. So
- * nothing waits for the response. */
-static void announce(const struct element_rounds *r)
+/* An announcement expires, and a new director does not know it. */
+static void repeat_announcement(const struct element_rounds *r)
 {
 	if (r->confirms || r->takes_output)
-		send_announcement(r);
+		announce(r);
 }
 
 void element_rounds_start_confirming(struct element_rounds *r)
@@ -85,7 +85,7 @@ void element_rounds_mark_handled(struct element_rounds *r)
 void element_rounds_stop_confirming(struct element_rounds *r)
 {
 	r->confirms = false;
-	send_announcement(r);
+	announce(r);
 }
 
 void element_rounds_start_taking_output(struct element_rounds *r)
@@ -113,7 +113,7 @@ void element_rounds_leave(struct element_rounds *r)
 	memcpy(error, c->error, sizeof(error));
 	c->interrupted = NULL;
 	if (r->counts.has_ended)
-		send_announcement(r);
+		announce(r);
 	else
 		(void)!client_try(c, RPC_JOB_RESULTS, id_none, encode_announcement(r),
 				  LEAVE_TIMEOUT_MS, NULL);
@@ -249,7 +249,7 @@ int element_rounds_begin(struct element_rounds *r)
 {
 	struct detail_request request = {.rounds = r};
 
-	announce(r);
+	repeat_announcement(r);
 	const int code =
 		element_rounds_run_pipeline(r, (struct pipeline){.method = RPC_JOB,
 								 .item_count = 1,
@@ -282,7 +282,7 @@ uint32_t element_rounds_next_batch(struct element_rounds *r, uint32_t positions[
 	uint32_t count = 0;
 
 	if (r->next_position > r->first_open)
-		announce(r);
+		repeat_announcement(r);
 	for (; r->next_position < r->counts.started && count < size; r->next_position++)
 		if (!element_rounds_has_ended(r, r->next_position))
 			positions[count++] = r->next_position;
