@@ -11,8 +11,8 @@
 #include "cli/base/prompt.h"
 #include "cli/client/arguments.h"
 #include "cli/job/files/files_child.h"
+#include "cli/job/files/stage_delivery.h"
 #include "cli/job/files/transfer_meter.h"
-#include "cli/job/job_detail.h"
 #include "core/base/bytes_ops.h"
 #include "core/base/minmax.h"
 #include "core/base/must.h"
@@ -39,14 +39,8 @@ struct downloader {
 	struct download_series *series; /* NULL for a merged download, like `element` */
 	struct element_download *element;
 	struct archive_fetcher *fetcher;
-	struct download_stage *stage; /* closed if there is none */
-	bool is_one_element;          /* of the stage's array, or of a series */
-	uint32_t element_index;
-	bool is_only_staged;      /* the director no longer lists the current element */
-	uint32_t staged_position; /* the archives before it are of elements that have been passed */
-	uint32_t element_count;   /* that the director has listed with archives */
-	uint32_t restored_count;  /* elements that only the stage has */
-	uint64_t submitted_us;    /* on this machine's clock; 0 if it is unknown */
+	struct stage_delivery staged;
+	uint64_t submitted_us; /* on this machine's clock; 0 if it is unknown */
 	uint32_t missing;
 	uint32_t never_saved;  /* of those; they have nothing to confirm */
 	bool has_lost_archive; /* its worker lacks one that was saved, or may have been */
@@ -208,69 +202,41 @@ static int report_failure(struct downloader *d, const struct results_reader *rea
 	return code;
 }
 
-/* An element that is fetched on its own needs the files that are as they were uploaded. */
-static const struct staged_archive *find_staged(const struct downloader *d,
-						const struct result_source *source)
-{
-	const struct staged_archive *staged = staged_index_find(&d->stage->index, source);
-
-	return staged && !(d->is_one_element && staged->lacks_unchanged) ? staged : NULL;
-}
-
-static int copy_staged(struct downloader *d, const struct staged_archive *staged,
-		       struct results_reader *reader)
-{
-	if (d->is_one_element && staged->lacks_unchanged && !reader->changed_only)
-		report_message(d,
-			       "warning: this copy leaves out uploaded files that the job did not "
-			       "change, because the cluster no longer has its results");
-	if (download_stage_read(d->stage, staged, reader, (struct archive_sink){deliver, d}))
-		return EXIT_OK;
-	return client_is_interrupted(d->c) ? EXIT_INTERRUPTED : EXIT_ERROR;
-}
-
-/* After a fetch with this result. */
-static bool is_gone(const struct downloader *d, const struct results_reader *reader, int code)
-{
-	if (code == EXIT_OK || code == EXIT_INTERRUPTED || reader->offset > 0)
-		return false;
-	return client_is_retryable(code) ? results_reader_gives_up(reader)
-					 : d->fetcher->was_not_found;
-}
-
 /* It counts as missing, so the stage stays, and nothing is confirmed. */
-static int count_damaged_staged(struct downloader *d, const struct staged_archive *staged)
+static void count_staged_loss(struct downloader *d, uint32_t index, enum staged_use use)
 {
+	const struct download_stage *stage = d->staged.stage;
 	char message[PATH_MAX + 256];
 
-	snprintf(message, sizeof(message),
-		 "the files of element %.8s.%u are damaged in %s/" STAGE_ARCHIVES_FILE
-		 ", and no other copy is available",
-		 id_text(d->stage->array).s, staged->index, d->stage->path);
-	d->has_damage = true;
+	if (use == STAGED_DAMAGED) {
+		d->has_damage = true;
+		snprintf(message, sizeof(message),
+			 "the files of element %.8s.%u are damaged in %s/" STAGE_ARCHIVES_FILE
+			 ", and no other copy is available",
+			 id_text(stage->array).s, index, stage->path);
+	} else {
+		d->has_lost_archive = true;
+		snprintf(message, sizeof(message),
+			 "the uploaded files that element %.8s.%u did not change are missing: the "
+			 "cluster no longer has its results, and %s has only the others. Copy them "
+			 "from what you uploaded",
+			 id_text(stage->array).s, index, stage->path);
+	}
 	if (++d->missing <= REPORTS_MAX)
 		report_message(d, message);
-	return EXIT_OK;
 }
 
 /* An archive that is missing as a whole is counted, and the download continues. */
 static int copy_archive(struct downloader *d, struct results_reader *reader)
 {
-	const struct staged_archive *staged = staged_index_find(&d->stage->index, &reader->source);
-	const bool prefers_stage = staged && (d->is_only_staged || find_staged(d, &reader->source));
+	enum staged_use use;
+	const int code = stage_delivery_fetch(&d->staged, d->fetcher, reader,
+					      (struct archive_sink){deliver, d}, &use);
 
-	if (prefers_stage && download_stage_is_intact(d->stage, staged))
-		return copy_staged(d, staged, reader);
-	if (prefers_stage && d->is_only_staged)
-		return count_damaged_staged(d, staged);
-	const int code = archive_fetch(d->fetcher, reader, (struct archive_sink){deliver, d});
-
-	if (prefers_stage &&
-	    (is_gone(d, reader, code) || (reader->offset == 0 && reader->damaged_count > 0)))
-		return count_damaged_staged(d, staged);
-	if (staged && is_gone(d, reader, code))
-		return download_stage_is_intact(d->stage, staged) ? copy_staged(d, staged, reader)
-								  : count_damaged_staged(d, staged);
+	if (code == EXIT_OK && (use == STAGED_DAMAGED || use == STAGED_WITHOUT_UNCHANGED))
+		count_staged_loss(d, reader->source.index, use);
+	if (use != STAGED_UNUSED)
+		return code;
 	if (d->fetcher->was_skipped) {
 		if (count_absent(d, reader, code) && d->missing == 1)
 			report_failure(d, reader, code);
@@ -323,28 +289,6 @@ static int request_page(struct downloader *d, const struct results_request *requ
 			   ARGUMENTS(results_request_encode, request), PAGE_TIMEOUT_MS, body);
 }
 
-static bool is_element_staged(const struct downloader *d)
-{
-	const struct staged_index *staged = &d->stage->index;
-
-	return d->is_one_element && staged_index_seek(staged, d->element_index) <
-					    staged_index_seek(staged, d->element_index + 1);
-}
-
-/* `page` is the array's, which has the same paths. */
-static void list_staged_element(const struct downloader *d, struct results_page *page)
-{
-	const struct staged_index *staged = &d->stage->index;
-	const uint32_t end = staged_index_seek(staged, d->element_index + 1);
-
-	page->job = job_array_element_id(d->stage->array, d->element_index);
-	page->count = page->cursor = page->not_run = page->released = page->forgotten = 0;
-	page->receipt = 0;
-	for (uint32_t i = staged_index_seek(staged, d->element_index); i < end; i++)
-		page->sources[page->count++] =
-			download_stage_source(d->stage, &staged->archives[i]);
-}
-
 static int fetch_page(struct downloader *d, const struct results_request *request,
 		      struct results_page *page)
 {
@@ -352,9 +296,10 @@ static int fetch_page(struct downloader *d, const struct results_request *reques
 	struct bytes body = {0};
 	int code = request_page(d, request, &body);
 
-	if (code != EXIT_OK && d->c->error_kind == RPC_ERROR_NOT_FOUND && is_element_staged(d)) {
-		d->is_only_staged = true;
-		id_format(d->stage->array, of_array.prefix);
+	if (code != EXIT_OK && d->c->error_kind == RPC_ERROR_NOT_FOUND &&
+	    stage_delivery_has_element(&d->staged)) {
+		d->staged.is_only_staged = true;
+		id_format(d->staged.stage->array, of_array.prefix);
 		code = request_page(d, &of_array, &body);
 	}
 	if (code == EXIT_INTERRUPTED)
@@ -365,8 +310,8 @@ static int fetch_page(struct downloader *d, const struct results_request *reques
 	}
 	if (results_page_decode(body, page) != OK)
 		return fail_bad_response();
-	if (d->is_only_staged)
-		list_staged_element(d, page);
+	if (d->staged.is_only_staged)
+		stage_delivery_list_element(&d->staged, page);
 	return EXIT_OK;
 }
 
@@ -389,11 +334,11 @@ static int read_page(struct downloader *d, const struct results_request *request
 		id_format(page->job, d->confirmation.prefix);
 		d->confirmation.receipt = page->receipt;
 	}
-	if (!d->is_one_element && request->cursor == 0) {
-		download_stage_init(d->stage, page->job);
-		if (download_stage_open(d->stage, d->directory) != EXIT_OK)
+	if (!d->staged.is_one_element && request->cursor == 0) {
+		download_stage_init(d->staged.stage, page->job);
+		if (download_stage_open(d->staged.stage, d->directory) != EXIT_OK)
 			return EXIT_ERROR;
-		d->is_array = d->stage->index.count > 0;
+		d->is_array = d->staged.stage->index.count > 0;
 	}
 	d->is_single = results_page_is_single(page, request->cursor) && !d->is_array;
 	if (!d->losses)
@@ -446,39 +391,17 @@ static int copy_source(struct downloader *d, const struct results_page *page, ui
 	return code;
 }
 
-/* Copies the next element in the stage, which the director no longer lists. */
-static int restore_element(struct downloader *d)
-{
-	const struct staged_index *staged = &d->stage->index;
-	const uint32_t index = staged->archives[d->staged_position].index;
-	const uint32_t end = staged_index_seek(staged, index + 1);
-	struct results_page page = {.job = d->stage->array};
-	int code = EXIT_OK;
-
-	while (d->staged_position < end)
-		page.sources[page.count++] =
-			download_stage_source(d->stage, &staged->archives[d->staged_position++]);
-	results_page_put_last_step_first(&page);
-	d->is_only_staged = true;
-	for (uint32_t i = 0; i < page.count && code == EXIT_OK; i++)
-		code = copy_source(d, &page, i);
-	d->is_only_staged = false;
-	d->restored_count++;
-	return code;
-}
-
-/* Call before each element that the director lists, and with UINT32_MAX after the last. */
+/* Copies the elements before `index` that only the stage has. */
 static int restore_elements_before(struct downloader *d, uint32_t index)
 {
-	const struct staged_index *staged = &d->stage->index;
+	struct results_page page;
 	int code = EXIT_OK;
 
-	if (d->is_one_element)
-		return EXIT_OK;
-	while (code == EXIT_OK && d->staged_position < staged_index_seek(staged, index))
-		code = restore_element(d);
-	if (index < UINT32_MAX)
-		d->staged_position = staged_index_seek(staged, index + 1);
+	while (code == EXIT_OK && stage_delivery_restore_before(&d->staged, index, &page)) {
+		results_page_put_last_step_first(&page);
+		for (uint32_t i = 0; i < page.count && code == EXIT_OK; i++)
+			code = copy_source(d, &page, i);
+	}
 	return code;
 }
 
@@ -488,10 +411,8 @@ static int copy_batch(struct downloader *d, const struct results_page *page, uin
 	int code = EXIT_OK;
 
 	for (uint32_t i = start; i < end && code == EXIT_OK; i++) {
-		if (i == 0 || page->sources[i].index != page->sources[i - 1].index) {
-			d->element_count++;
+		if (i == 0 || page->sources[i].index != page->sources[i - 1].index)
 			code = restore_elements_before(d, page->sources[i].index);
-		}
 		if (code == EXIT_OK)
 			code = copy_source(d, page, i);
 	}
@@ -511,38 +432,12 @@ static int copy_page(struct downloader *d, const struct results_page *page)
 		struct prefetch *prefetch = prefetch_open(d->c);
 
 		for (uint32_t i = start; i < end; i++)
-			if (!find_staged(d, &page->sources[i]))
+			if (!staged_index_find(&d->staged.stage->index, &page->sources[i]))
 				archive_prefetch(d->fetcher, prefetch, &page->sources[i]);
 		prefetch_run(prefetch);
 		code = copy_batch(d, page, start, end);
 		prefetch_close(prefetch);
 	}
-	return code;
-}
-
-/* The elements without archives in the director's pages. */
-struct absent_elements {
-	uint32_t not_run, released, forgotten;
-};
-
-/* The director's numbers include those that the stage has restored, under either name. */
-static int discount_restored(const struct downloader *d, struct absent_elements *absent)
-{
-	struct job_elements job = {0};
-
-	if (d->restored_count == 0)
-		return EXIT_OK;
-	const int code = job_elements_read(d->c, d->confirmation.prefix, &job);
-
-	if (code == EXIT_OK) {
-		const uint32_t total = job_array_count(&job.range);
-		const uint32_t known = d->element_count + d->restored_count + absent->not_run;
-		const uint32_t gone = total > known ? total - known : 0;
-
-		absent->forgotten = (uint32_t)min_u64(absent->forgotten, gone);
-		absent->released = gone - absent->forgotten;
-	}
-	buffer_fini(&job.range_storage);
 	return code;
 }
 
@@ -573,7 +468,7 @@ static int copy_pages(struct downloader *d, const char *job, struct absent_eleme
 		request.cursor = page.cursor;
 	} while (request.cursor != 0);
 	code = restore_elements_before(d, UINT32_MAX);
-	return code == EXIT_OK ? discount_restored(d, absent) : code;
+	return code == EXIT_OK ? stage_delivery_discount_restored(&d->staged, d->c, absent) : code;
 }
 
 /* Returns false if it has reported an error. */
@@ -690,29 +585,22 @@ static int download_merged(struct downloader *d, const char *job)
 	char advice[128] = "";
 
 	d->fetcher = &fetcher;
-	d->stage = &stage;
+	d->staged.stage = &stage;
 	archive_fetcher_init(&fetcher, c);
 	download_stage_init(&stage, id_none);
-	int code = download_stage_open_for_element(&stage, d->directory, job, &d->element_index);
+	int code = download_stage_open_for_element(&stage, d->directory, job,
+						   &d->staged.element_index);
 
-	d->is_one_element = download_stage_is_open(&stage);
+	d->staged.is_one_element = download_stage_is_open(&stage);
 	c->interrupted = prompt_catch_interrupts();
 	if (code == EXIT_OK)
 		code = download(d, job);
 	c->interrupted = NULL;
-	if (d->is_one_element) /* it stays for the others */
+	if (d->staged.is_one_element) /* it stays for the others */
 		download_stage_close(&stage);
 	const bool has_stage = download_stage_is_open(&stage);
-	const bool may_have_released =
-		has_stage && d->released > 0 && download_stage_has_unlisted(&stage);
 
-	if (may_have_released) {
-		fail(EXIT_ERROR,
-		     "%s/" STAGE_ARCHIVES_FILE
-		     " keeps the files of elements that its index does not list, "
-		     "and that the cluster may no longer have; `tar -x --backup=numbered` unpacks "
-		     "them",
-		     stage.path);
+	if (d->released > 0 && stage_delivery_report_unlisted(&d->staged)) {
 		d->is_complete = false;
 		code = code == EXIT_OK ? EXIT_ERROR : code;
 	} else if (d->is_complete && !d->may_lack_versions) {
@@ -723,7 +611,7 @@ static int download_merged(struct downloader *d, const char *job)
 	download_stage_close(&stage);
 	archive_fetcher_fini(&fetcher);
 	d->fetcher = NULL;
-	d->stage = NULL;
+	d->staged.stage = NULL;
 	if (code != EXIT_INTERRUPTED)
 		mention_directory(d);
 	if (!d->is_complete || d->confirmation.receipt == 0)
@@ -800,10 +688,10 @@ int download_element(struct download_series *series, struct element_download *el
 			       .directory = element->directory,
 			       .series = series,
 			       .element = element,
-			       .is_one_element = true,
-			       .element_index = element->index,
 			       .fetcher = &series->fetcher,
-			       .stage = &series->stage};
+			       .staged = {.stage = &series->stage,
+					  .is_one_element = true,
+					  .element_index = element->index}};
 	const int code = download(&d, id_text(element->job).s);
 
 	element->outcome = outcome_of(&d, code);
