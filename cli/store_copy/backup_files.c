@@ -31,7 +31,7 @@ struct file_download {
 	const char *path;
 	struct backup_appender *appender;
 	struct buffer records;
-	struct kv *lost; /* by the text of a blob's id */
+	struct kv *unavailable; /* by the text of a blob's id */
 };
 
 enum blob_result { BLOB_COPIED, BLOB_IS_MISSING, BLOB_IS_DAMAGED };
@@ -137,15 +137,20 @@ static void note_left_out(struct file_download *d, struct left_out_files *left_o
 	const struct backup_line *line = &d->appender->line;
 	const struct blob_text name = blob_id_text(&line->id);
 
+	if (line->is_lost) {
+		holder_list_add(&left_out->lost, line->needed_by);
+		must_ok(kv_put(left_out->lost_files, bytes_str(name.s), line->needed_by));
+		return;
+	}
 	if (line->place != BACKUP_PINNED) {
 		holder_list_add(&left_out->unstored, line->needed_by);
 		return;
 	}
-	holder_list_add(&left_out->lost, line->needed_by);
-	if (kv_get(d->lost, bytes_str(name.s), &(struct bytes){0}) == OK)
+	holder_list_add(&left_out->unavailable, line->needed_by);
+	if (kv_get(d->unavailable, bytes_str(name.s), &(struct bytes){0}) == OK)
 		return;
-	must_ok(kv_put(d->lost, bytes_str(name.s), BYTES("")));
-	left_out->lost_sum += get_u64(line->id.hash);
+	must_ok(kv_put(d->unavailable, bytes_str(name.s), BYTES("")));
+	left_out->unavailable_sum += get_u64(line->id.hash);
 }
 
 static int add_all_blobs(struct file_download *d, struct left_out_files *left_out)
@@ -180,12 +185,12 @@ int backup_files_append(struct client *c, struct bytes list, const uint8_t key[B
 				  .path = path,
 				  .appender = backup_appender_open(list, key),
 				  .records = BUFFER_INIT(FRAME_MAX),
-				  .lost = kv_open(SIZE_MAX / 2)};
+				  .unavailable = kv_open(SIZE_MAX / 2)};
 	const int code = add_all_blobs(&d, left_out);
 
 	backup_appender_close(d.appender);
 	buffer_fini(&d.records);
-	kv_close(d.lost);
+	kv_close(d.unavailable);
 	return code;
 }
 

@@ -10,9 +10,11 @@
 #include "sched/state/backup_file.h"
 
 struct left_out_files {
-	struct holder_list lost;     /* the schedulers should have had them */
-	struct holder_list unstored; /* they are on workers, or were evicted */
-	uint64_t lost_sum;           /* identifies the set of lost files */
+	struct holder_list unavailable; /* a scheduler may still have them */
+	uint64_t unavailable_sum;       /* identifies that set of files */
+	struct holder_list lost;        /* the schedulers had to keep them, and none has */
+	struct kv *lost_files;          /* as in lost_files.h; the caller opens it */
+	struct holder_list unstored;    /* they are on workers, or were evicted */
 };
 
 /* Download, verify and append the blobs in `list` (see backup_response), and their parts. */

@@ -22,7 +22,7 @@ CODEC(backup_response,
 void backup_line_append(const struct backup_line *line, struct buffer *list)
 {
 	if (line->place == BACKUP_SPARE)
-		buffer_must_append(list, BYTES("?"));
+		buffer_must_append(list, line->is_lost ? BYTES("!") : BYTES("?"));
 	if (line->place == BACKUP_ON_WORKER)
 		buffer_must_append(list, BYTES("-"));
 	else
@@ -43,8 +43,9 @@ enum err backup_line_next(struct bytes *list, struct backup_line *out)
 		out->place = BACKUP_ON_WORKER;
 		return OK;
 	}
-	if (id.len > 0 && id.data[0] == '?') {
+	if (id.len > 0 && (id.data[0] == '?' || id.data[0] == '!')) {
 		out->place = BACKUP_SPARE;
+		out->is_lost = id.data[0] == '!';
 		id = bytes_of(id.data + 1, id.len - 1);
 	}
 	return blob_id_parse(id, &out->id) == OK && out->id.size > 0 ? OK : ERR_MALFORMED;

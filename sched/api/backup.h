@@ -38,12 +38,13 @@ MUST_USE enum err backup_response_decode(struct bytes body, struct backup_respon
 /* Where a needed file is, and so whether a backup has to include it. */
 enum backup_place {
 	BACKUP_PINNED,    /* `BLOB_ID what needs it`: a backup without it is incomplete */
-	BACKUP_SPARE,     /* `?BLOB_ID what needs it`: the schedulers may have evicted it */
+	BACKUP_SPARE,     /* `?BLOB_ID what needs it`: a backup has it if it can be read */
 	BACKUP_ON_WORKER, /* `- what needs it`: no scheduler has it */
 };
 
 struct backup_line {
 	enum backup_place place;
+	bool is_lost; /* of a spare, with `!` for `?`: the schedulers had to keep it, and have not */
 	struct blob_id id;
 	struct bytes needed_by; /* borrowed */
 };

@@ -13,6 +13,7 @@
 #include "sched/director/control/role/failover.h"
 #include "sched/director/control/role/read_fence.h"
 #include "sched/director/control/txn.h"
+#include "sched/director/control/workers/scheduler_records.h"
 #include "sched/state/backup_file.h"
 
 #define IDLE_US             (BACKUP_IDLE_MS * UINT64_C(1000))
@@ -94,6 +95,9 @@ bool backup_begin(struct director *d, const struct backup_request *request,
 		d->backup->sessions[i].cipher.visit_row = list_files;
 		d->backup->sessions[i].cipher.context = &d->backup->sessions[i];
 		buffer_init(&d->backup->sessions[i].files, SIZE_MAX / 2);
+		/* Later backups have to know of a scheduler that is down, also under a new director. */
+		if (request->with_files)
+			scheduler_records_enable(d);
 		read_fence_request(d);
 		return true;
 	}

@@ -7,6 +7,8 @@
 #include "sched/api/file_references.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/results/file_need.h"
+#include "sched/director/control/role/standbys.h"
+#include "sched/director/control/workers/scheduler_records.h"
 #include "sched/job/records/codec.h"
 #include "sched/job/records/result_copy.h"
 #include "sched/job/records/result_sources.h"
@@ -21,12 +23,38 @@ static void add_line(struct buffer *list, enum backup_place place, const struct 
 		backup_line_append(&line, list);
 }
 
-/* Whether an earlier backup may have the last copy. This one then has to find it, or fail. */
-static bool may_be_lost(const struct result_copy *copy)
+/* The backup still asks for it, in case a copy has turned up. */
+static void add_lost(struct buffer *list, const struct blob_id *id, const char *needed_by)
 {
-	if (copy->state == COPY_UNREACHABLE)
-		return result_copy_is_pinned(copy);
-	return copy->state >= COPY_LOST && copy->blob.size > 0;
+	backup_line_append(&(struct backup_line){.place = BACKUP_SPARE,
+						 .is_lost = true,
+						 .id = *id,
+						 .needed_by = bytes_str(needed_by)},
+			   list);
+}
+
+static bool is_any_scheduler_down(const struct director *d)
+{
+	for (uint32_t i = 0; i < standbys_count(d); i++)
+		if (!standbys_at(d, i)->reachable)
+			return true;
+	return scheduler_records_any_down(d);
+}
+
+/* Whether every scheduler has said that it lacks the pinned file, so that waiting would not help. */
+static bool is_lost(const struct director *d, const struct blob_id *id)
+{
+	return d->config.is_unavailable && d->config.is_unavailable(d->config.context, id) &&
+	       !is_any_scheduler_down(d);
+}
+
+static void add_pinned(const struct director *d, struct buffer *list, const struct blob_id *id,
+		       const char *needed_by)
+{
+	if (is_lost(d, id))
+		add_lost(list, id, needed_by);
+	else
+		add_line(list, BACKUP_PINNED, id, needed_by);
 }
 
 /* Pinned copies have rows of their own. */
@@ -46,8 +74,10 @@ static void add_unpinned_results(const struct director *d, const struct job_entr
 		struct result_copy copy = {0};
 
 		(void)result_copy_find(d->map, sources[i].attempt, &copy);
-		if (may_be_lost(&copy))
-			add_line(list, BACKUP_PINNED, &copy.blob, needed_by);
+		if (copy.state >= COPY_LOST && copy.blob.size > 0)
+			add_lost(list, &copy.blob, needed_by);
+		else if (copy.state == COPY_UNREACHABLE && result_copy_is_pinned(&copy))
+			add_pinned(d, list, &copy.blob, needed_by);
 		else if (!copy_state_is_stored(copy.state))
 			add_line(list, BACKUP_ON_WORKER, &copy.blob, needed_by);
 		else if (!result_copy_is_pinned(&copy))
@@ -85,10 +115,17 @@ void backup_list_add_row(const struct director *d, struct bytes key, struct byte
 	struct bytes name;
 	struct job job;
 
-	for (uint32_t i = 0; i < REFERENCE_COUNT; i++)
-		if (reference_is_pinned(&references.items[i]))
-			add_line(list, BACKUP_PINNED, &references.items[i].id,
+	for (uint32_t i = 0; i < REFERENCE_COUNT; i++) {
+		const struct file_reference *reference = &references.items[i];
+
+		if (!reference_is_pinned(reference))
+			continue;
+		if (lists_all)
+			add_pinned(d, list, &reference->id, references_holder_text(key).s);
+		else
+			add_line(list, BACKUP_PINNED, &reference->id,
 				 references_holder_text(key).s);
+	}
 	if (!lists_all || state_key_kind(key, &name) != STATE_JOB || job_decode(record, &job) != OK)
 		return;
 	const struct job_entry *entry = job_index_find(&d->jobs, job.id);

@@ -2,7 +2,8 @@
  *
  * A scheduler that is down may return with copies of results until it is removed. The stores soon forget
  * it, so only its record tells a new director of it. That expires after output_keep_s, but not while a
- * needed file is missing. A cluster has no records until it makes its first copy. */
+ * needed file is missing. A cluster has no records until it makes its first copy, or its first
+ * backup with files. */
 #pragma once
 
 #include <stdint.h>
@@ -13,7 +14,7 @@ struct director;
 
 extern const struct director_module scheduler_records_module;
 
-/* Call before a copy is made. */
+/* Call before a copy or a backup is made. */
 void scheduler_records_enable(struct director *d);
 /* Whether they were enabled after the last check. */
 bool scheduler_records_await_check(const struct director *d);
