@@ -17,17 +17,3 @@ struct bytes arguments_end(enum err encoded)
 	must(encoded == OK);
 	return buffer_bytes(&arguments);
 }
-
-struct buffer arguments_set_aside(void)
-{
-	const struct buffer earlier = arguments;
-
-	buffer_init(&arguments, FRAME_MAX);
-	return earlier;
-}
-
-void arguments_put_back(struct buffer earlier)
-{
-	buffer_fini(&arguments);
-	arguments = earlier;
-}

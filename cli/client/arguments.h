@@ -9,7 +9,3 @@
 
 struct buffer *arguments_begin(void);
 struct bytes arguments_end(enum err encoded);
-
-/* For a poller, which runs during such a call: the earlier bytes stay valid until they are put back. */
-struct buffer arguments_set_aside(void);
-void arguments_put_back(struct buffer earlier);

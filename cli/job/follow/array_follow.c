@@ -356,7 +356,7 @@ static int take_all_output(struct array_follower *f)
 	const struct follow_options *options = f->output.options;
 	uint32_t unused;
 
-	element_rounds_start_taking_output(&f->rounds);
+	early_output_begin(&f->early_output);
 	array_reading_begin(c, options->job);
 	int code = follow_while_running(f);
 

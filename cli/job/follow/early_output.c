@@ -3,7 +3,9 @@
 #include "cli/job/follow/early_output.h"
 
 #include <sodium.h>
+#include <stdatomic.h>
 #include <stdlib.h>
+#include <sys/mman.h>
 
 #include "cli/base/clock.h"
 #include "cli/base/fail.h"
@@ -43,40 +45,31 @@ struct held_attempt_output {
 	struct output_merge merge; /* has the attempt */
 	struct output_copy copy;
 	enum attempt_phase phase;
-	int64_t release_ms; /* PHASE_HANDED_OVER */
-	bool is_dropped;    /* it is removed once it is released */
+	int64_t release_ms;    /* PHASE_HANDED_OVER */
+	bool is_dropped;       /* it is removed once it is released */
+	uint32_t report_count; /* of the stand-in, when it added this */
 };
 
-static int tick(void *context)
-{
-	struct early_output *e = context;
+/* The elements that the command had yet to take at a visit. */
+struct visit_report {
+	int64_t next_ms; /* when the next visit is due */
+	uint32_t end;    /* all positions from here on, and these before it: */
+	uint32_t positions[ATTEMPTS_MAX];
+	uint32_t count;
+};
 
-	early_output_visit_if_overdue(e);
-	if (e->next_poller == NULL)
-		return VISIT_OVERDUE_MS;
-	const int next_ms = e->next_poller->tick(e->next_poller->context);
-
-	return next_ms < VISIT_OVERDUE_MS ? next_ms : VISIT_OVERDUE_MS;
-}
-
-static bool take_response(void *context, uint64_t request_id, const struct rpc_response *response)
-{
-	const struct early_output *e = context;
-
-	return e->next_poller != NULL &&
-	       e->next_poller->take(e->next_poller->context, request_id, response);
-}
+/* The command may be stopped while it writes a report, so it writes the one that is not the latest. */
+struct visit_reports {
+	struct visit_report latest[2]; /* by `count` */
+	_Atomic uint32_t count;
+};
 
 void early_output_init(struct early_output *e, struct element_rounds *rounds,
 		       const uint32_t *followed_position)
 {
 	*e = (struct early_output){.rounds = rounds,
 				   .followed_position = followed_position,
-				   .next_visit_ms = monotonic_ms() + VISIT_PAUSE_MIN_MS,
-				   .poller = {e, tick, take_response},
-				   .next_poller = rounds->c->poller,
-				   .spare_client = client_unconnected_twin(rounds->c)};
-	rounds->c->poller = &e->poller;
+				   .next_visit_ms = monotonic_ms() + VISIT_PAUSE_MIN_MS};
 }
 
 /* --- The table --- */
@@ -110,7 +103,8 @@ static void add_attempt(struct early_output *e, struct attempt attempt, struct i
 	struct held_attempt_output *a = must_malloc(sizeof(*a));
 	const uint32_t place = find_first(e, attempt.job);
 
-	*a = (struct held_attempt_output){.worker = worker, .copy = OUTPUT_COPY_INIT};
+	*a = (struct held_attempt_output){
+		.worker = worker, .copy = OUTPUT_COPY_INIT, .report_count = e->report_count};
 	randombytes_buf(&a->reader, sizeof(a->reader));
 	a->reader |= 1;
 	merge_init(&a->merge, attempt, &(struct merge_start){.tail_bytes = UINT64_MAX}, true, true);
@@ -217,13 +211,15 @@ void early_output_fini(struct early_output *e)
 	volatile sig_atomic_t *const interrupted = c->interrupted;
 	char error[sizeof(c->error)];
 
-	c->poller = e->next_poller;
-	client_close(&e->spare_client);
 	for (uint32_t i = 0; i < e->count; i++)
 		drop(e->attempts[i]);
 	memcpy(error, c->error, sizeof(error));
 	c->interrupted = NULL;
 	release_due(e);
+	if (e->reports != NULL) {
+		open_holds_end_task(c);
+		munmap(e->reports, sizeof(*e->reports));
+	}
 	c->interrupted = interrupted;
 	memcpy(c->error, error, sizeof(error));
 	free(e->attempts);
@@ -231,19 +227,40 @@ void early_output_fini(struct early_output *e)
 
 /* --- Visits --- */
 
+struct element_visit {
+	struct early_output *e;
+	uint32_t position;
+};
+
+static bool has_output_in_record(const struct job_status *status)
+{
+	return job_state_is_ended(status->state) && status->step_count == 1 && !status->is_gang &&
+	       status->out_size == status->out_tail.len && status->err_size == status->err_tail.len;
+}
+
+/* The command takes an element that has ended in its next round, and so holds only running attempts. */
 static void handle_status(struct prefetch *prefetch, void *context,
 			  const struct rpc_response *response)
 {
+	const struct element_visit *visit = context;
+	struct early_output *e = visit->e;
 	struct job_status status;
 
 	(void)prefetch;
-	if (job_status_decode(response->body, &status) != OK || job_state_is_ended(status.state))
+	if (job_status_decode(response->body, &status) != OK)
+		return;
+	const bool has_ended = job_state_is_ended(status.state);
+
+	if (e->is_stand_in && has_ended)
+		element_rounds_mark_ended(e->rounds, visit->position);
+	if (e->is_stand_in ? has_output_in_record(&status) : has_ended)
 		return;
 	for (uint32_t step = 0; step < status.step_count; step++) {
 		const struct step_result last = job_status_last_attempt(&status, step);
 
-		if (last.attempt > 0 && last.state == STEP_PENDING && !id_is_none(last.worker))
-			add_attempt(context,
+		if (last.attempt > 0 && !id_is_none(last.worker) &&
+		    (last.state == STEP_PENDING || e->is_stand_in))
+			add_attempt(e,
 				    (struct attempt){.job = status.job,
 						     .step = step,
 						     .number = last.attempt},
@@ -256,29 +273,39 @@ static bool is_followed(const struct early_output *e, uint32_t position)
 	return e->followed_position != NULL && *e->followed_position == position;
 }
 
-static void find_running(struct early_output *e, struct client *c, uint32_t started_count)
+static void list_open_elements(const struct element_rounds *rounds, struct visit_report *out)
 {
-	const struct element_rounds *rounds = e->rounds;
-	struct prefetch *prefetch = prefetch_open(c);
-	struct job_wait_request request = {.cursor = JOB_CURSOR_NOW};
-	uint32_t count = 0, index;
+	out->count = 0;
+	for (out->end = rounds->first_open;
+	     out->end < rounds->counts.started && out->count < ATTEMPTS_MAX; out->end++)
+		if (!element_rounds_has_ended(rounds, out->end))
+			out->positions[out->count++] = out->end;
+}
 
-	for (uint32_t position = rounds->first_open;
-	     position < started_count && count < ATTEMPTS_MAX; position++) {
-		if (is_followed(e, position) || element_rounds_has_ended(rounds, position) ||
-		    !job_array_at(&rounds->job.range, position, &index))
+static void find_attempts(struct early_output *e, const struct visit_report *open)
+{
+	const struct job_elements *job = &e->rounds->job;
+	struct prefetch *prefetch = prefetch_open(e->rounds->c);
+	struct element_visit *visits = must_calloc(open->count + 1, sizeof(*visits));
+	struct job_wait_request request = {.cursor = JOB_CURSOR_NOW};
+	uint32_t index;
+
+	for (uint32_t i = 0; i < open->count; i++) {
+		if (is_followed(e, open->positions[i]) ||
+		    !job_array_at(&job->range, open->positions[i], &index))
 			continue;
-		id_format(job_array_element_id(rounds->job.job, index), request.prefix);
+		visits[i] = (struct element_visit){e, open->positions[i]};
+		id_format(job_array_element_id(job->job, index), request.prefix);
 		prefetch_add(prefetch,
 			     (struct prefetch_request){
 				     .method = RPC_JOB_WAIT,
 				     .arguments = ARGUMENTS(job_wait_request_encode, &request),
 				     .handle = handle_status,
-				     .context = e});
-		count++;
+				     .context = &visits[i]});
 	}
 	prefetch_run(prefetch);
 	prefetch_close(prefetch);
+	free(visits);
 }
 
 static void handle_probe(struct prefetch *prefetch, void *context,
@@ -295,9 +322,9 @@ static void handle_probe(struct prefetch *prefetch, void *context,
 }
 
 /* A request for both streams could end the hold, as the last one of a reader does. */
-static void probe_all(struct early_output *e, struct client *c)
+static void probe_all(struct early_output *e)
 {
-	struct prefetch *prefetch = prefetch_open(c);
+	struct prefetch *prefetch = prefetch_open(e->rounds->c);
 
 	for (uint32_t i = 0; i < e->count; i++) {
 		struct held_attempt_output *a = e->attempts[i];
@@ -308,7 +335,7 @@ static void probe_all(struct early_output *e, struct client *c)
 
 			request.offset[stream] = a->copy.offset[stream] + PROBE_DISTANCE;
 			request.len[stream] = 1;
-			add_request(prefetch, a, &request, handle_probe);
+			add_request(prefetch, a, &request, e->is_stand_in ? NULL : handle_probe);
 		}
 		if (a->phase == PHASE_NO_ROOM)
 			a->phase = PHASE_COPYING;
@@ -317,42 +344,112 @@ static void probe_all(struct early_output *e, struct client *c)
 	prefetch_close(prefetch);
 }
 
-static void visit(struct early_output *e, struct client *c, uint32_t started_count)
+static void visit(struct early_output *e, struct visit_report *report)
 {
 	const int64_t started_ms = monotonic_ms();
 
-	find_running(e, c, started_count);
-	probe_all(e, c);
+	list_open_elements(e->rounds, report);
+	find_attempts(e, report);
+	probe_all(e);
 	const uint64_t spacing_ms = VISIT_SPACING * (uint64_t)(monotonic_ms() - started_ms);
 
 	e->next_visit_ms = started_ms + (int64_t)max_u64(VISIT_PAUSE_MIN_MS,
 							 min_u64(spacing_ms, VISIT_PAUSE_MAX_MS));
+	report->next_ms = e->next_visit_ms;
 }
 
-static void visit_with_spare_client(struct early_output *e)
+static void visit_and_report(struct early_output *e)
 {
-	struct client *c = &e->spare_client;
-	struct element_rounds now;
+	struct visit_report report;
 
-	if (c->fd < 0 && !client_reconnect(c, 0))
+	visit(e, &report);
+	if (e->reports == NULL)
 		return;
-	element_rounds_init(&now, c, e->rounds->job.job);
-	now.outage_ms = READ_WAIT_MS;
-	if (element_rounds_begin(&now) == EXIT_OK && !now.counts.has_ended)
-		visit(e, c, now.counts.started);
-	element_rounds_fini(&now);
+	e->reports->latest[(e->reports->count + 1) % 2] = report;
+	e->reports->count++;
 }
 
-void early_output_visit_if_overdue(struct early_output *e)
-{
-	if (e == NULL || e->is_visiting || !e->rounds->takes_output ||
-	    e->rounds->counts.has_ended || monotonic_ms() < e->next_visit_ms + VISIT_OVERDUE_MS)
-		return;
-	const struct buffer callers_arguments = arguments_set_aside();
+/* --- The stand-in --- */
 
-	visit_with_spare_client(e);
-	arguments_put_back(callers_arguments);
-	e->next_visit_ms = (int64_t)max_u64((uint64_t)e->next_visit_ms, (uint64_t)monotonic_ms());
+/* From here on, the stand-in's rounds count as ended what needs no further visit. */
+static void take_report(struct early_output *e, const struct visit_report *report)
+{
+	struct element_rounds *rounds = e->rounds;
+	struct client *c = rounds->c;
+	const struct id array = rounds->job.job;
+	uint32_t i = 0;
+
+	element_rounds_fini(rounds);
+	element_rounds_init(rounds, c, array);
+	rounds->outage_ms = READ_WAIT_MS;
+	rounds->first_open = report->count > 0 ? report->positions[0] : report->end;
+	for (uint32_t position = rounds->first_open; position < report->end; position++)
+		if (i < report->count && report->positions[i] == position)
+			i++;
+		else
+			element_rounds_mark_ended(rounds, position);
+}
+
+/* The visit that the command reports first may be of a round from before it was stopped. By its second, it
+ * holds the attempt itself, or has taken its element. */
+static void release_reported(struct early_output *e, bool releases_all)
+{
+	for (uint32_t i = 0; i < e->count; i++)
+		if (releases_all || e->report_count - e->attempts[i]->report_count >= 2)
+			drop(e->attempts[i]);
+	release_due(e);
+}
+
+static void stand_in_for(struct early_output *e, const struct visit_report *report)
+{
+	const int64_t now_ms = monotonic_ms();
+	const bool has_lapsed = now_ms - report->next_ms > (int64_t)OUTPUT_HOLD_MAX_S * 1000;
+	const bool is_due = !has_lapsed && now_ms >= report->next_ms + VISIT_OVERDUE_MS &&
+			    now_ms >= e->next_visit_ms;
+	struct element_rounds *rounds = e->rounds;
+	struct visit_report own;
+
+	if (!is_due && e->count == 0)
+		return;
+	if (rounds->c->fd < 0 && !client_reconnect(rounds->c, 0))
+		return;
+	release_reported(e, has_lapsed);
+	if (!is_due || element_rounds_begin(rounds) != EXIT_OK)
+		return;
+	visit(e, &own);
+	if (own.end < rounds->counts.started && rounds->ended_count > rounds->ended_before_round)
+		e->next_visit_ms = 0; /* there are more to come */
+}
+
+/* `context` is the child's copy of the command's, which it makes its own. */
+static void run_stand_in(void *context, struct client *c)
+{
+	struct early_output *e = context;
+	const uint32_t report_count = e->reports->count;
+	const struct visit_report *report = &e->reports->latest[report_count % 2];
+
+	if (!e->is_stand_in || e->report_count != report_count) {
+		e->is_stand_in = true;
+		e->followed_position = NULL;
+		e->rounds->c = c;
+		e->report_count = report_count;
+		take_report(e, report);
+	}
+	stand_in_for(e, report);
+}
+
+void early_output_begin(struct early_output *e)
+{
+	void *memory = mmap(NULL, sizeof(*e->reports), PROT_READ | PROT_WRITE,
+			    MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+
+	must(e->count == 0 && e->reports == NULL);
+	element_rounds_start_taking_output(e->rounds);
+	if (memory == MAP_FAILED)
+		return;
+	e->reports = memory;
+	e->reports->latest[0].next_ms = e->next_visit_ms;
+	open_holds_start_task(e->rounds->c, run_stand_in, e);
 }
 
 /* --- Copying --- */
@@ -448,13 +545,10 @@ static void copy_some(struct early_output *e, struct held_attempt_output *a)
 
 void early_output_run(struct early_output *e)
 {
-	e->is_visiting = true;
 	if (e->count > 0)
 		release_due(e);
 	if (monotonic_ms() >= e->next_visit_ms)
-		visit(e, e->rounds->c, e->rounds->counts.started);
-	e->is_visiting = false;
-	/* A visit during these copies can add attempts, so that some get a second turn. */
+		visit_and_report(e);
 	for (uint32_t i = 0; i < e->count; i++)
 		if (e->attempts[i]->phase == PHASE_COPYING)
 			copy_some(e, e->attempts[i]);

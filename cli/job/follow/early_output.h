@@ -4,6 +4,9 @@
  * (sched/proto/exec/output_hold.h). So this holds every attempt that runs for more than a few seconds, and
  * copies large output to a temporary file. follow_job() begins such an attempt with that copy.
  *
+ * While the command is stopped, or busy with a long round, a stand-in in its child process (open_holds.h) holds
+ * the attempts instead, including those that have ended. It copies nothing.
+ *
  * Failures need no handling: the next visit tries again, and a reader reports any gap. */
 #pragma once
 
@@ -11,6 +14,7 @@
 #include "cli/job/follow/output_copy.h"
 
 struct held_attempt_output;
+struct visit_reports;
 
 struct early_output {
 	struct element_rounds *rounds;
@@ -18,24 +22,22 @@ struct early_output {
 	uint32_t count, capacity;
 	const uint32_t *followed_position;
 	int64_t next_visit_ms;
-	bool is_visiting; /* over the rounds' client */
-	struct client_poller poller;
-	const struct client_poller *next_poller; /* the one that the rounds' client had before */
-	struct client spare_client;              /* for overdue visits */
+	struct visit_reports *reports; /* shared with the stand-in; NULL if there is none */
+	bool is_stand_in;
+	uint32_t report_count; /* of a stand-in: the reports that it knows of */
 	bool has_warned;
 };
 
 /* The caller itself follows the element at `*followed_position`, which may be NULL. */
 void early_output_init(struct early_output *e, struct element_rounds *rounds,
 		       const uint32_t *followed_position);
+/* Tells the director that the caller takes the output, and starts the stand-in. */
+void early_output_begin(struct early_output *e);
 /* Ends all holds. */
 void early_output_fini(struct early_output *e);
 
 /* Call after each round, while no prefetch is open. */
 void early_output_run(struct early_output *e);
-/* A round can take long. This holds the elements that start meanwhile, over a connection of its own. It runs
- * whenever the rounds' client waits; call it in any other long loop. `e` may be NULL. */
-void early_output_visit_if_overdue(struct early_output *e);
 /* For a reader that begins the attempt, and holds it from now on. NULL if nothing has been copied. */
 const struct output_copy *early_output_hand_over(struct early_output *e, struct attempt attempt);
 /* The element's output has been read to its end. */

@@ -123,7 +123,6 @@ static void on_data(void *context, uint32_t stream, uint64_t wall_us, struct byt
 	struct follower *f = context;
 
 	printer_write(&f->printer, stream, wall_us, data);
-	early_output_visit_if_overdue(f->options->early_output);
 }
 
 static const char *stream_name(uint32_t stream)

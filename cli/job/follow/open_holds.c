@@ -1,5 +1,5 @@
-/* The table of open holds is in memory that the command shares with the child. Only the command writes
- * it, and the child reads it only after the command's end. */
+/* The tables of open holds are in memory that the command shares with the child. Each process writes its
+ * own, and reads the other's only after that process has ended. A new child can thus replace one. */
 #include "cli/job/follow/open_holds.h"
 
 #include <fcntl.h>
@@ -20,6 +20,7 @@
 /* Enough for the local node or a worker to restart. */
 #define RELEASE_PATIENCE_MS 60000
 #define RESPONSE_TIMEOUT_MS 5000
+#define TASK_PAUSE_S        1
 
 struct open_hold {
 	_Atomic uint64_t reader; /* 0 if the slot is free; written last */
@@ -28,11 +29,26 @@ struct open_hold {
 	enum hold_reach reach;
 };
 
-static struct open_hold *slots;
-static uint32_t open_count;
-static pid_t command_pid, child_pid;
+struct hold_table {
+	struct open_hold slots[SLOT_COUNT];
+	uint32_t count; /* too high if its writer was killed during a change */
+};
 
-/* --- The child --- */
+enum { TABLE_OF_COMMAND, TABLE_OF_TASK, TABLE_COUNT };
+
+static struct hold_table *tables;
+static pid_t command_pid, child_pid; /* 0 until there is one */
+static bool is_child;
+
+static void clear_slot(struct hold_table *table, struct open_hold *hold)
+{
+	if (hold->reader == 0)
+		return;
+	hold->reader = 0;
+	table->count--;
+}
+
+/* --- Releasing --- */
 
 static uint64_t send_release(struct client *c, const struct open_hold *hold)
 {
@@ -47,8 +63,9 @@ static uint64_t send_release(struct client *c, const struct open_hold *hold)
 
 /* Sends a window of releases from the slot `first` on, and frees the slots of those that need no repetition.
  * Returns the next slot. */
-static uint32_t release_window(struct client *c, uint32_t first)
+static uint32_t release_window(struct client *c, struct hold_table *table, uint32_t first)
 {
+	struct open_hold *slots = table->slots;
 	struct open_hold *holds[CLIENT_WINDOW];
 	uint64_t ids[CLIENT_WINDOW], id;
 	uint32_t next = first, count = 0, answered = 0;
@@ -66,19 +83,28 @@ static uint32_t release_window(struct client *c, uint32_t first)
 				continue;
 			answered++;
 			if (!client_is_retryable(response.code))
-				holds[i]->reader = 0;
+				clear_slot(table, holds[i]);
 		}
 	}
 	return next;
 }
 
+static void release_table(struct client *c, struct hold_table *table)
+{
+	for (uint32_t next = 0; table->count > 0 && next < SLOT_COUNT && c->fd >= 0;)
+		next = release_window(c, table, next);
+}
+
 static bool has_open_holds(void)
 {
-	for (uint32_t i = 0; i < SLOT_COUNT; i++)
-		if (slots[i].reader != 0)
-			return true;
+	for (const struct hold_table *table = tables; table < tables + TABLE_COUNT; table++)
+		for (uint32_t i = 0; table->count > 0 && i < SLOT_COUNT; i++)
+			if (table->slots[i].reader != 0)
+				return true;
 	return false;
 }
+
+/* --- The child --- */
 
 static void release_all(struct client *c)
 {
@@ -87,8 +113,8 @@ static void release_all(struct client *c)
 	while (has_open_holds()) {
 		if (c->fd < 0)
 			(void)client_reconnect(c, 0);
-		for (uint32_t next = 0; next < SLOT_COUNT && c->fd >= 0;)
-			next = release_window(c, next);
+		release_table(c, &tables[TABLE_OF_COMMAND]);
+		release_table(c, &tables[TABLE_OF_TASK]);
 		if (!has_open_holds() || !retry_wait(&retry))
 			break;
 	}
@@ -96,7 +122,7 @@ static void release_all(struct client *c)
 }
 
 /* No descriptor of the command stays open, or a pipeline would wait for the child. */
-static void detach_and_wait(const sigset_t *blocked)
+static void detach(void)
 {
 	const int null_fd = open("/dev/null", O_RDWR);
 
@@ -107,51 +133,94 @@ static void detach_and_wait(const sigset_t *blocked)
 	(void)close_range(STDERR_FILENO + 1, ~0u, 0);
 	(void)prctl(PR_SET_NAME, "witan-holds");
 	(void)prctl(PR_SET_PDEATHSIG, SIGUSR1);
-	while (getppid() == command_pid)
-		(void)sigwaitinfo(blocked, NULL);
 }
 
-[[noreturn]] static void run_child(const struct client *commands_client, const sigset_t *blocked)
+[[noreturn]] static void run_child(const struct client *commands_client, const sigset_t *blocked,
+				   open_holds_task *task, void *context)
 {
+	const struct timespec pause = {.tv_sec = TASK_PAUSE_S};
 	struct client c = client_unconnected_twin(commands_client);
 
+	is_child = true;
 	c.interrupted = NULL;
-	detach_and_wait(blocked);
+	detach();
+	while (getppid() == command_pid)
+		if (sigtimedwait(blocked, NULL, task ? &pause : NULL) < 0 && task)
+			task(context, &c);
 	release_all(&c);
 	_exit(EXIT_OK);
 }
 
 /* --- The command --- */
 
+static void stop_child(void)
+{
+	if (child_pid > 0)
+		(void)process_kill(child_pid);
+	child_pid = 0;
+}
+
 /* As a rule no hold is left, and the command leaves no process behind. */
 static void end_idle_child(void)
 {
-	if (getpid() == command_pid && open_count == 0)
-		(void)process_kill(child_pid);
+	if (getpid() == command_pid && !has_open_holds())
+		stop_child();
 }
 
-/* All signals stay blocked in the child, because one that ends the command often goes to both. */
-static void start_child(const struct client *c)
+static void create_tables(void)
 {
-	void *memory = mmap(NULL, SLOT_COUNT * sizeof(*slots), PROT_READ | PROT_WRITE,
+	void *memory = mmap(NULL, TABLE_COUNT * sizeof(*tables), PROT_READ | PROT_WRITE,
 			    MAP_SHARED | MAP_ANONYMOUS, -1, 0);
-	sigset_t all, saved;
 
 	command_pid = getpid();
 	if (memory == MAP_FAILED)
 		return;
-	slots = memory;
+	tables = memory;
+	(void)atexit(end_idle_child);
+}
+
+/* NULL if it cannot be had, and in any other child of the command. */
+static struct hold_table *own_table(void)
+{
+	if (command_pid == 0)
+		create_tables();
+	if (tables == NULL || (!is_child && getpid() != command_pid))
+		return NULL;
+	return &tables[is_child ? TABLE_OF_TASK : TABLE_OF_COMMAND];
+}
+
+/* All signals stay blocked in the child, because one that ends the command often goes to both. */
+static void start_child(const struct client *c, open_holds_task *task, void *context)
+{
+	sigset_t all, saved;
+
 	sigfillset(&all);
 	sigprocmask(SIG_BLOCK, &all, &saved);
 	child_pid = fork();
 	if (child_pid == 0)
-		run_child(c, &all);
+		run_child(c, &all, task, context);
 	sigprocmask(SIG_SETMASK, &saved, NULL);
-	if (child_pid > 0)
-		(void)atexit(end_idle_child);
 }
 
-static struct open_hold *bucket_of(struct id job, uint64_t reader)
+void open_holds_start_task(const struct client *c, open_holds_task *task, void *context)
+{
+	if (own_table() == NULL)
+		return;
+	stop_child();
+	start_child(c, task, context);
+}
+
+void open_holds_end_task(struct client *c)
+{
+	if (own_table() == NULL)
+		return;
+	stop_child();
+	if (has_open_holds())
+		start_child(c, NULL, NULL);
+	release_table(c, &tables[TABLE_OF_TASK]);
+}
+
+static struct open_hold *bucket_of(struct hold_table *table, struct id job, uint64_t reader)
 {
 	uint64_t halves[2];
 
@@ -159,7 +228,7 @@ static struct open_hold *bucket_of(struct id job, uint64_t reader)
 	memcpy(halves, &job, sizeof(halves));
 	const uint64_t mixed = ((halves[0] ^ halves[1]) + reader) * UINT64_C(0x9e3779b97f4a7c15);
 
-	return slots + (mixed >> 32) % BUCKET_COUNT * BUCKET_SIZE;
+	return table->slots + (mixed >> 32) % BUCKET_COUNT * BUCKET_SIZE;
 }
 
 static bool is_of(const struct open_hold *hold, struct id job, uint64_t reader)
@@ -168,9 +237,10 @@ static bool is_of(const struct open_hold *hold, struct id job, uint64_t reader)
 }
 
 /* The hold's own slot, or else a free one, or NULL. */
-static struct open_hold *find_slot(struct id job, uint64_t reader, struct id node)
+static struct open_hold *find_slot(struct hold_table *table, struct id job, uint64_t reader,
+				   struct id node)
 {
-	struct open_hold *bucket = bucket_of(job, reader), *free_slot = NULL;
+	struct open_hold *bucket = bucket_of(table, job, reader), *free_slot = NULL;
 
 	for (struct open_hold *hold = bucket; hold < bucket + BUCKET_SIZE; hold++) {
 		if (is_of(hold, job, reader) && id_equal(hold->node, node))
@@ -181,32 +251,27 @@ static struct open_hold *find_slot(struct id job, uint64_t reader, struct id nod
 	return free_slot;
 }
 
-static void clear_slot(struct open_hold *hold)
-{
-	if (hold->reader != 0)
-		open_count--;
-	hold->reader = 0;
-}
-
 void open_holds_note_request(const struct client *c, struct id node,
 			     const struct output_request *request)
 {
 	if (request->hold.reader == 0)
 		return;
-	if (command_pid == 0)
-		start_child(c);
-	if (slots == NULL || getpid() != command_pid)
+	struct hold_table *table = own_table();
+
+	if (table == NULL)
 		return;
-	struct open_hold *hold = find_slot(request->attempt.job, request->hold.reader, node);
+	if (child_pid == 0 && !is_child)
+		start_child(c, NULL, NULL);
+	struct open_hold *hold = find_slot(table, request->attempt.job, request->hold.reader, node);
 
 	if (hold == NULL)
 		return;
 	if (request->hold.duration_s == 0) {
-		clear_slot(hold);
+		clear_slot(table, hold);
 		return;
 	}
 	if (hold->reader == 0)
-		open_count++;
+		table->count++;
 	hold->node = node;
 	hold->attempt = request->attempt;
 	hold->reach = request->hold.reach;
@@ -215,11 +280,13 @@ void open_holds_note_request(const struct client *c, struct id node,
 
 void open_holds_forget(struct id job, uint64_t reader)
 {
-	if (slots == NULL)
+	struct hold_table *table = tables ? own_table() : NULL;
+
+	if (table == NULL)
 		return;
-	struct open_hold *bucket = bucket_of(job, reader);
+	struct open_hold *bucket = bucket_of(table, job, reader);
 
 	for (struct open_hold *hold = bucket; hold < bucket + BUCKET_SIZE; hold++)
 		if (is_of(hold, job, reader))
-			clear_slot(hold);
+			clear_slot(table, hold);
 }

@@ -2,7 +2,10 @@
  *
  * A worker cannot tell a reader that has gone from one that is slow, stopped or cut off. So the first
  * request with a hold starts a child process, which sleeps until the command has ended, and then ends the
- * holds that are still open. They only lapse if the child is killed too, or cannot reach their worker. */
+ * holds that are still open. They only lapse if the child is killed too, or cannot reach their worker.
+ *
+ * The child is in a session of its own, so Ctrl-Z does not stop it. A task uses that to hold output for a
+ * command that cannot. */
 #pragma once
 
 #include "cli/client/local.h"
@@ -13,3 +16,10 @@ void open_holds_note_request(const struct client *c, struct id node,
 			     const struct output_request *request);
 /* The reader has read to the end, with which the worker has ended its hold. */
 void open_holds_forget(struct id job, uint64_t reader);
+
+/* Runs in the child about once a second, on a copy of the command's memory. */
+typedef void open_holds_task(void *context, struct client *c);
+
+void open_holds_start_task(const struct client *c, open_holds_task *task, void *context);
+/* Also ends the task's holds. */
+void open_holds_end_task(struct client *c);

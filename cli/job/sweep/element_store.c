@@ -9,7 +9,6 @@
 #include <unistd.h>
 
 #include "cli/base/fail.h"
-#include "cli/job/follow/early_output.h"
 #include "cli/job/follow/ordered_output.h"
 #include "cli/job/follow/output_prefetch.h"
 #include "cli/job/follow/printer.h"
@@ -152,7 +151,7 @@ static int store_output(struct element_store *store, const struct element_copy *
 	return code;
 }
 
-/* Elements that start meanwhile need visits, so this does not block in a write. */
+/* Does not block in a write, so that it notices an interrupt. */
 static void print_chunk(const struct element_store *store, struct printer *printer, uint32_t stream,
 			struct bytes data)
 {
@@ -163,7 +162,6 @@ static void print_chunk(const struct element_store *store, struct printer *print
 	while (data.len > 0 && !printer->closed && !client_is_interrupted(store->downloads.c)) {
 		const size_t len = (size_t)min_u64(data.len, piece_max);
 
-		early_output_visit_if_overdue(store->early_output);
 		if (poll(&out, 1, PRINT_WAIT_MS) <= 0)
 			continue;
 		printer_write(printer, stream, 0, bytes_of(data.data, len));

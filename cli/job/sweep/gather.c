@@ -564,7 +564,7 @@ static int follow_to_end(struct gatherer *g)
 	if (code == EXIT_OK && g->job.is_array && !rounds->counts.has_ended) {
 		if (job_detail_cell(&rounds->detail, JOB_COLUMN_DOWNLOAD).text.len > 0)
 			element_rounds_start_confirming(rounds);
-		element_rounds_start_taking_output(rounds);
+		early_output_begin(&g->early_output);
 	}
 	while (code == EXIT_OK && !rounds->counts.has_ended) {
 		code = confirm_saved(g);
