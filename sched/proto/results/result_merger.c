@@ -170,9 +170,17 @@ static size_t taken_len(const struct result_merger *m, const struct tar_entry *e
 	return 0;
 }
 
+/* A directory replaces an unchanged file, like any result. */
+static bool is_unclaimed(const struct result_merger *m, const char *name, size_t len)
+{
+	const uint32_t index = find_name(m, name, len);
+
+	return index == ID_MAP_NONE || m->names[index].use == USE_UNCHANGED;
+}
+
 static void take_directories(struct result_merger *m, const char *name, size_t len)
 {
-	for (; len > 0 && find_name(m, name, len) == ID_MAP_NONE; len = parent_len(name, len))
+	for (; len > 0 && is_unclaimed(m, name, len); len = parent_len(name, len))
 		if (take_name(m, name, len, USE_DIRECTORY) == ID_MAP_NONE)
 			return;
 }
