@@ -11,6 +11,7 @@
 /* The last entry, if there are losses. The entries of jobs have no owner. */
 #define REPORT_NAME         "witan-warnings.json"
 #define REPORT_OWNER        "witan"
+#define ORIGIN_NAME         "witan-archive.json"
 #define RECEIPT_HEADER      "Witan-Receipt"
 #define WILL_CONFIRM_HEADER "Witan-Will-Confirm"
 #define WARNINGS_ADVICE     "; add warnings=true to get the files that exist"
@@ -38,6 +39,8 @@ struct results_call {
 	unsigned first_lost_status;
 	bool must_not_confirm; /* the client may lack something that was saved */
 	bool is_dry_run;
+	bool is_unmerged; /* each archive follows an entry ORIGIN_NAME */
+	bool omits_unchanged;
 	uint64_t receipt; /* of the first page */
 	struct result_losses *losses;
 	struct results_text failure;  /* the first loss that fails a download without warnings */
@@ -144,9 +147,38 @@ static void begin_losses(struct results_call *r, bool wants_warnings)
 					       .context = r});
 }
 
-static void write_report(struct exchange *x, struct results_call *r)
+static void write_json_entry(struct exchange *x, const char *name, const json_t *value)
 {
 	uint8_t header[TAR_BLOCK_SIZE];
+	char *text = json_dumps(value, JSON_INDENT(1));
+
+	must(text);
+	const size_t len = strlen(text);
+
+	tar_header_encode(name, REPORT_OWNER, (uint32_t)len, header);
+	exchange_stream_write(x, bytes_of(header, sizeof(header)), NULL);
+	exchange_stream_write(x, bytes_of(text, len), NULL);
+	exchange_stream_write(x, bytes_of(results_trailer().data, -len % TAR_BLOCK_SIZE), NULL);
+	free(text);
+}
+
+static json_t *origin_number(uint32_t number, uint32_t first)
+{
+	return number == ORIGIN_NONE ? json_null() : value_from_u64((uint64_t)number + first);
+}
+
+static void write_origin(struct exchange *x, const struct results_call *r)
+{
+	const struct result_origin origin = results_page_origin(&r->page, r->source);
+	json_auto_t *value = json_pack("{s:o,s:o,s:o}", "element", origin_number(origin.element, 0),
+				       "step", origin_number(origin.step, 1), "changed_bytes",
+				       value_from_u64(r->reader.changed_size));
+
+	write_json_entry(x, ORIGIN_NAME, value);
+}
+
+static void write_report(struct exchange *x, struct results_call *r)
+{
 	char message[64];
 
 	if (json_array_size(r->warnings) == 0)
@@ -155,16 +187,7 @@ static void write_report(struct exchange *x, struct results_call *r)
 		 r->omitted_count);
 	if (r->omitted_count > 0)
 		append_warning(r, &(struct result_loss){LOSS_UNCHECKED, "", message});
-	char *text = json_dumps(r->warnings, JSON_INDENT(1));
-
-	must(text);
-	const size_t len = strlen(text);
-
-	tar_header_encode(REPORT_NAME, REPORT_OWNER, (uint32_t)len, header);
-	exchange_stream_write(x, bytes_of(header, sizeof(header)), NULL);
-	exchange_stream_write(x, bytes_of(text, len), NULL);
-	exchange_stream_write(x, bytes_of(results_trailer().data, -len % TAR_BLOCK_SIZE), NULL);
-	free(text);
+	write_json_entry(x, REPORT_NAME, r->warnings);
 }
 
 static void continue_stream(struct exchange *x);
@@ -192,7 +215,8 @@ static void begin_source(struct api_call *call, uint32_t source)
 	r->source = source;
 	results_reader_fini(&r->reader);
 	if (source < r->page.count)
-		results_reader_init(&r->reader, &r->page.sources[source], r->has_archives);
+		results_reader_init(&r->reader, &r->page.sources[source],
+				    r->has_archives || r->omits_unchanged);
 	r->reader.is_dry_run = r->is_dry_run;
 }
 
@@ -320,6 +344,11 @@ static void on_chunk(struct api_call *call, struct bytes body)
 	const bool has_entries = r->reader.offset > offset;
 
 	r->has_archives = r->has_archives || has_entries;
+	if (has_entries && offset == 0 && r->is_unmerged && !r->is_dry_run) {
+		if (!begin_stream(call))
+			return;
+		write_origin(call->x, r);
+	}
 	if (has_entries)
 		results_reader_scan(&r->reader, entries, r->losses);
 	if (has_entries)
@@ -355,7 +384,7 @@ static void begin_page(struct api_call *call)
 		r->receipt = r->page.receipt;
 	if (!r->losses)
 		begin_losses(r, value_bool(call->input, "warnings"));
-	if (!r->merger && !results_page_is_single(&r->page, r->request.cursor))
+	if (!r->merger && !r->is_unmerged && !results_page_is_single(&r->page, r->request.cursor))
 		begin_merging(r);
 	if (!has_python_outcomes(&r->page))
 		results_page_put_last_step_first(&r->page);
@@ -442,7 +471,9 @@ static bool reports_read(const struct api_call *call)
 	/* If such a client does not confirm, it has not stored everything. */
 	if (exchange_header(call->x, WILL_CONFIRM_HEADER))
 		return false;
-	return r->receipt != 0 && !r->is_dry_run && !r->must_not_confirm && r->omitted_count == 0;
+	if (r->is_dry_run || r->omits_unchanged)
+		return false;
+	return r->receipt != 0 && !r->must_not_confirm && r->omitted_count == 0;
 }
 
 static void end_stream(struct api_call *call)
@@ -486,7 +517,7 @@ static void continue_stream(struct exchange *x)
 		id_format(r->page.job, r->request.prefix);
 		r->request.cursor = r->page.cursor;
 		request_page(call);
-	} else if (r->has_archives) {
+	} else if (r->has_archives || (r->is_unmerged && r->warnings)) {
 		end_stream(call);
 	} else if (r->first_lost.s[0]) {
 		api_fail(call, r->first_lost_status, NULL, "%s", r->first_lost.s);
@@ -501,6 +532,8 @@ static void get_files(struct api_call *call)
 
 	r->request.confirms = true;
 	r->is_dry_run = value_bool(call->input, "dry_run");
+	r->is_unmerged = value_bool(call->input, "unmerged");
+	r->omits_unchanged = value_bool(call->input, "changed_only");
 	if (jobs_read_reference(call, r->request.prefix))
 		request_page(call);
 }
@@ -515,6 +548,13 @@ static API_SCHEMA(
 	      "is nothing of it to confirm"),
 	FIELD("dry_run", BOOL,
 	      "Read and check the results, but leave them out. Tells why a transfer broke off"),
+	FIELD("unmerged", BOOL,
+	      "For a client that merges by itself: give no file a suffix, and precede the entries "
+	      "of each element, step or task with " ORIGIN_NAME ", of the same owner: {element, "
+	      "step, changed_bytes}. The entries after that many bytes are unchanged uploads"),
+	FIELD("changed_only", BOOL,
+	      "Leave out the uploaded files that the job has not changed. The download then "
+	      "begins no term"),
 	FIELD("confirm", BOOL,
 	      "By default, the results count as confirmed an hour after a complete download by "
 	      "the job's owner. With false, that takes seven days. To confirm them at once, post "

@@ -46,8 +46,8 @@ static const struct api_schema outcome_schema = {
 	NULL, API_COLUMNS(job_fields, &job_list_view, .parts = JOB_OUTCOME), NULL};
 const struct api_schema job_summary_schema = {"JobSummary", API_COLUMNS(job_fields, &job_list_view),
 					      &outcome_schema};
-static const struct api_schema job_schema = {"Job", API_COLUMNS(job_fields, &job_detail_view),
-					     &outcome_schema};
+const struct api_schema job_schema = {"Job", API_COLUMNS(job_fields, &job_detail_view),
+				      &outcome_schema};
 
 API_SCHEMA(job_filter_schema, NULL, &page_history_schema,
 	   FIELD("state", STRING, "Only in these states", .list = true, .choices = states),

@@ -13,7 +13,7 @@ bool jobs_read_reference(struct api_call *call, char out[JOB_REF_LEN + 1]);
 	      "Go on even if the latest checkpoint cannot be read. A refusal for that has this "   \
 	      "name as its `field`")
 
-extern const struct api_schema job_summary_schema, job_filter_schema;
+extern const struct api_schema job_schema, job_summary_schema, job_filter_schema;
 /* The query for the parameters of the filter. */
 struct listing_query jobs_filter_query(const struct api_call *call);
 

@@ -7,6 +7,8 @@
 extern const struct api_operation api_user_list, api_user_add, api_user_password, api_user_role,
 	api_user_remove, api_token_list, api_token_create, api_token_revoke, api_whoami, api_login,
 	api_logout, api_user_link, api_user_unlink;
+/* array_reader.c */
+extern const struct api_operation api_job_reader, api_job_output_confirm;
 /* calendar.c */
 extern const struct api_operation api_calendar_list, api_calendar_get, api_calendar_remove,
 	api_calendar_pause, api_calendar_resume, api_calendar_put;

@@ -113,6 +113,8 @@ const struct api_route api_routes[] = {
 	{"GET", "/v1/jobs/{id}/wait", "jobs", &api_job_wait},
 	{"GET", "/v1/jobs/{id}/output", "jobs", &api_job_output},
 	{"GET", "/v1/jobs/{id}/output/stream", "jobs", &api_job_output_stream},
+	{"POST", "/v1/jobs/{id}/output/confirm", "jobs", &api_job_output_confirm},
+	{"PUT", "/v1/jobs/{id}/reader", "jobs", &api_job_reader},
 	{"GET", "/v1/jobs/{id}/files", "jobs", &api_job_files},
 	{"DELETE", "/v1/jobs/{id}/files", "jobs", &api_job_files_delete},
 	{"POST", "/v1/jobs/{id}/files/confirm", "jobs", &api_job_files_confirm},
