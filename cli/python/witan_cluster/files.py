@@ -14,8 +14,9 @@ import stat
 import subprocess
 import tarfile
 import tempfile
+from contextlib import contextmanager
 from pathlib import Path, PurePosixPath
-from typing import IO, Any, Iterable, Union
+from typing import IO, Any, Iterable, Iterator, Protocol, Union
 
 from .errors import ApiError, WitanError
 from .transport import Interrupted, Transport, with_query
@@ -23,12 +24,25 @@ from .transport import Interrupted, Transport, with_query
 PathName = Union[str, "os.PathLike[str]"]
 PART_SIZE = 1 << 20
 UPLOAD_TIMEOUT_S = 120.0  # the last part waits until two schedulers have synced the content
-REPORT_OWNER = "witan"  # of the entry with the warnings; the entries of jobs have none
+REPORT_OWNER = "witan"  # of the entries that the API adds; those of jobs have none
+REPORT_NAME = "witan-warnings.json"
 KEPT_APART_MARK = "SCHILY.xattr.user.witan.kept_apart"
 KEPT_APART_RECORD = ".witan-kept-apart"  # as in sched/archive/kept_apart.h
 # The last suffix in a name, and what precedes it.
 KEPT_APART_SUFFIX = re.compile(r"((?:.*/)?[^/]+?)(?:\.element-\d+(?:\.step-\d+)?|\.step-\d+)(?:~\d+)?(?=/|\Z)", re.S)
 REPLACED_DIRECTORY = ".replaced"
+# The kinds of loss that concern only what the job did not save. After any other, the copy may be incomplete.
+# UPGRADE_FROM(0.6.0): delete "incomplete"; its nodes send it for an element's "unmatched".
+HARMLESS_LOSSES = ("unmatched", "incomplete", "not_run", "released", "dangling_link", "overwritten", "kept_apart")
+WILL_CONFIRM = {"Witan-Will-Confirm": "true"}
+
+
+class Archive(Protocol):
+    """What unpacking needs of a TarFile."""
+
+    def __iter__(self) -> Iterator[tarfile.TarInfo]: ...
+
+    def extractfile(self, member: tarfile.TarInfo, /) -> IO[bytes] | None: ...
 
 
 class HasIgnoreFile(Exception):
@@ -151,22 +165,32 @@ def upload_changes(transport: Transport, paths: list[str]) -> str:
     return result.stdout.strip() if result.returncode == 0 else ""
 
 
+@contextmanager
+def storing(directory: PathName) -> Iterator[None]:
+    """The transport would take an OSError for a failure of the connection."""
+    try:
+        yield
+    except OSError as error:
+        raise WitanError(f"cannot store the results in {directory}: {error}") from None
+
+
+def store_response(response: http.client.HTTPResponse, out: IO[bytes], directory: PathName) -> str:
+    """Returns the receipt, if there is one. `directory` is that of `out`."""
+    while part := response.read(PART_SIZE):
+        with storing(directory):
+            out.write(part)
+            out.flush()
+    if response.length:
+        raise http.client.IncompleteRead(b"")
+    out.seek(0)
+    return str(response.headers.get("Witan-Receipt", ""))
+
+
 def receive(transport: Transport, path: str, out: IO[bytes], headers: dict[str, str]) -> str:
-    """Returns the receipt, if there is one."""
     out.seek(0)
     out.truncate()
     with transport.open("GET", path, headers=headers) as response:
-        while part := response.read(PART_SIZE):
-            try:
-                out.write(part)
-                out.flush()
-            except OSError as error:
-                raise WitanError(f"cannot store the results in {tempfile.gettempdir()}: {error}") from None
-        if response.length:
-            raise http.client.IncompleteRead(b"")
-        receipt = response.headers.get("Witan-Receipt", "")
-    out.seek(0)
-    return str(receipt)
+        return store_response(response, out, tempfile.gettempdir())
 
 
 def download(transport: Transport, path: str, out: IO[bytes], will_confirm: bool) -> str:
@@ -174,7 +198,7 @@ def download(transport: Transport, path: str, out: IO[bytes], will_confirm: bool
 
     Unless the caller will confirm what it has stored, the download begins the term of a read.
     """
-    headers = {"Witan-Will-Confirm": "true"} if will_confirm else {}
+    headers = WILL_CONFIRM if will_confirm else {}
 
     def receive_with_warnings() -> str:
         try:
@@ -220,7 +244,15 @@ class ResultsReader(tarfile.TarFile):
             raise tarfile.ReadError(f"the archive is cut or damaged at byte {self.offset}")
 
 
-def content_of(archive: tarfile.TarFile, entry: tarfile.TarInfo) -> IO[bytes]:
+@contextmanager
+def reading(owner: str) -> Iterator[None]:
+    try:
+        yield
+    except tarfile.TarError as error:
+        raise WitanError(f"the results of {owner} are damaged: {error}") from None
+
+
+def content_of(archive: Archive, entry: tarfile.TarInfo) -> IO[bytes]:
     content = archive.extractfile(entry)
     assert content
     return content
@@ -234,7 +266,7 @@ def digest(content: IO[bytes]) -> bytes:
     return result.digest()
 
 
-def list_entries(archive: tarfile.TarFile) -> dict[PurePosixPath, tarfile.TarInfo]:
+def list_entries(archive: Archive) -> dict[PurePosixPath, tarfile.TarInfo]:
     """The last entry of each name. The job wrote the archive, so nothing in it is trusted."""
     entries: dict[PurePosixPath, tarfile.TarInfo] = {}
     for entry in archive:
@@ -249,11 +281,16 @@ def list_entries(archive: tarfile.TarFile) -> dict[PurePosixPath, tarfile.TarInf
 def list_losses(archive: tarfile.TarFile) -> list[dict[str, str]]:
     """What the results lack, each with `kind`, `path` and `message`."""
     entries = archive.getmembers()
-    is_report = entries and entries[-1].uname == REPORT_OWNER and entries[-1].isfile()
-    return list(json.load(content_of(archive, entries[-1]))) if is_report else []
+    if entries and entries[-1].isfile() and (entries[-1].uname, entries[-1].name) == (REPORT_OWNER, REPORT_NAME):
+        return list(json.load(content_of(archive, entries[-1])))
+    return []
 
 
-def differs_between_elements(archive: tarfile.TarFile, entry: tarfile.TarInfo) -> bool:
+def is_confirmable(losses: list[dict[str, str]]) -> bool:
+    return all(loss["kind"] in HARMLESS_LOSSES or loss.get("never_saved") for loss in losses)
+
+
+def differs_between_elements(archive: Archive, entry: tarfile.TarInfo) -> bool:
     """A large file is kept apart even if it is the same, so the contents are compared."""
     pattern = re.compile(re.escape(entry.name) + r"\.element-\d+(\.step-\d+)?(~\d+)?")
     others = [other for other in archive if KEPT_APART_MARK in other.pax_headers and pattern.fullmatch(other.name)]
@@ -261,7 +298,7 @@ def differs_between_elements(archive: tarfile.TarFile, entry: tarfile.TarInfo) -
     return any(not other.isfile() or digest(content_of(archive, other)) != own for other in others)
 
 
-def is_unchanged(archive: tarfile.TarFile, entry: tarfile.TarInfo, path: Path) -> bool:
+def is_unchanged(archive: Archive, entry: tarfile.TarInfo, path: Path) -> bool:
     if path.is_symlink():
         return entry.issym() and os.readlink(path) == entry.linkname
     if entry.isfile() and path.is_file():
@@ -269,7 +306,7 @@ def is_unchanged(archive: tarfile.TarFile, entry: tarfile.TarInfo, path: Path) -
     return entry.isdir() and path.is_dir()
 
 
-def write_entry(archive: tarfile.TarFile, entry: tarfile.TarInfo, path: Path) -> None:
+def write_entry(archive: Archive, entry: tarfile.TarInfo, path: Path) -> None:
     """Write under a temporary name and rename, so that an interruption leaves the old or the new version."""
     temporary = path.with_name(f".witan-{os.urandom(8).hex()}")
     try:
@@ -286,7 +323,7 @@ def write_entry(archive: tarfile.TarFile, entry: tarfile.TarInfo, path: Path) ->
         temporary.unlink(missing_ok=True)
 
 
-def keep_local_versions(archive: tarfile.TarFile, directory: Path) -> list[tuple[Path, Path]]:
+def keep_local_versions(archive: Archive, directory: Path) -> list[tuple[Path, Path]]:
     """Rename each file that a different one would replace. Returns the old and new paths."""
     renamed = []
     entries = list_entries(archive)
@@ -301,7 +338,7 @@ def keep_local_versions(archive: tarfile.TarFile, directory: Path) -> list[tuple
     return renamed
 
 
-def check_entries(archive: tarfile.TarFile, directory: Path, overwrite: bool) -> None:
+def check_entries(archive: Archive, directory: Path, overwrite: bool) -> None:
     entries = list_entries(archive)
     for name, entry in entries.items():
         for parent in list(name.parents)[:-1] + ([name] if entry.isdir() and name.parts else []):
@@ -313,7 +350,7 @@ def check_entries(archive: tarfile.TarFile, directory: Path, overwrite: bool) ->
             raise FileExistsError(f"{directory / name} differs from the result; pass overwrite=True to replace it")
 
 
-def unpack(archive: tarfile.TarFile, directory: Path, overwrite: bool) -> list[Path]:
+def unpack(archive: Archive, directory: Path, overwrite: bool) -> list[Path]:
     """Check every entry before writing any. Returns the paths of the files and links."""
     check_entries(archive, directory, overwrite)
     entries = list_entries(archive)
@@ -343,7 +380,7 @@ def move_to_replaced(directory: Path, name: PurePosixPath) -> bool:
     return True
 
 
-def replace_kept_apart(archive: tarfile.TarFile, directory: Path, is_partial: bool) -> list[str]:
+def replace_kept_apart(archive: Archive, directory: Path, is_partial: bool) -> list[str]:
     """Set aside what earlier downloads kept apart from the archive's files, and return those names.
 
     Only the directory's record says which files those are, because a name alone could also be the user's.

@@ -7,25 +7,29 @@ import tarfile
 import tempfile
 import time
 import warnings
-from contextlib import contextmanager
+from contextlib import ExitStack, closing, contextmanager
 from dataclasses import dataclass
 from pathlib import Path, PurePosixPath
 from typing import Any, Iterable, Iterator
 from urllib.parse import quote
 
 from . import files, output
+from .array_files import ArrayFiles
+from .array_output import STREAMS, ArrayOutput
 from .errors import ApiError, JobError, WitanError
+from .merge import MergedArchive
+from .rounds import Rounds
+from .stage import Stage, has_stages
 from .transport import Transport, with_query
 
 POLL_S = 10.0
-# The kinds of loss that concern only what the job did not save. After any other, the copy may be incomplete.
-HARMLESS_LOSSES = ("unmatched", "incomplete", "not_run", "released", "dangling_link", "overwritten", "kept_apart")
 # After these, a download lacks something that was asked for.
-# UPGRADE_FROM(0.6.0): delete "incomplete" from both lists; its nodes send it for an element's "unmatched".
+# UPGRADE_FROM(0.6.0): delete "incomplete"; its nodes send it for an element's "unmatched".
 FAILING_LOSSES = ("lost", "missing", "unmatched", "incomplete", "not_run", "released")
 EARLIER_MARK = "SCHILY.xattr.user.witan.earlier"
 EARLIER_NAMED_MAX = 5
 FAILURES_NAMED_MAX = 5
+Download = tuple[files.Archive, list[dict[str, str]], str]  # with what it lacks, and its receipt
 
 
 def describe_failure(status: dict[str, Any]) -> str:
@@ -61,6 +65,8 @@ class Job:
         self.id = job_id
         self._transport = transport
         self._path = f"/v1/jobs/{quote(job_id, safe='')}"
+        self._position: dict[str, int] = {}  # of the calls that take an array's files and output
+        self._read_streams: dict[str, str] = {}  # the array's receipt, for each stream that logs() has read whole
 
     def __str__(self) -> str:
         return self.id
@@ -109,29 +115,109 @@ class Job:
             if error.code != "conflict" or not self._poll(0)["ended"]:
                 raise
 
+    def _status_of_array(self, refusal: ApiError) -> dict[str, Any]:
+        """For a request that is refused for an array. Raises the refusal if the job is none."""
+        if refusal.code != "conflict" or not (status := self.status())["array"]:
+            raise refusal
+        return status
+
+    def _array_logs(self, status: dict[str, Any], stream: str | None, tail_bytes: int | None) -> bytes:
+        rounds = Rounds(self._transport, status, "output", {})
+        if status["succeeded"] is not None and tail_bytes is None:
+            rounds.begin()
+        data = ArrayOutput(rounds).read_so_far(stream, tail_bytes)
+        self._read_streams.update(dict.fromkeys([stream] if stream in STREAMS else STREAMS, rounds.receipt))
+        if all(self._read_streams.get(name) == rounds.receipt for name in STREAMS):
+            rounds.confirm_output()
+        return data
+
     def logs(self, stream: str | None = None, *, tail_bytes: int | None = None) -> bytes:
         """What the job has written so far to "stdout", to "stderr", or by default to both.
 
-        Raises IncompleteOutputError if a part is missing.
+        An array's is that of its elements, in index order. Raises IncompleteOutputError if a part is missing.
         """
-        return output.read(self._transport, self._path, self.id, stream, tail_bytes)
+        try:
+            return output.read(self._transport, self._path, self.id, stream, tail_bytes)
+        except ApiError as error:
+            status = self._status_of_array(error)
+        return self._array_logs(status, stream, tail_bytes)
+
+    def _outputs(self, status: dict[str, Any]) -> Iterator[tuple[int, Result]]:
+        with Rounds(self._transport, status, "output", self._position) as rounds:
+            for element, stdout, stderr in ArrayOutput(rounds).read_as_ended():
+                job = Job(self._transport, f"{rounds.id}.{element.index}")
+                succeeded = bool(element.succeeded)
+                yield element.index, Result(job, succeeded, element.exit_code, element.reason, stdout, stderr)
+
+    def outputs(self) -> Iterator[tuple[int, Result]]:
+        """Yield the index and Result of each element of an array as it ends, and again if it is retried meanwhile.
+
+        A missing part causes a warning at once, and IncompleteOutputError after the rest.
+        """
+        status = self.status()
+        if not status["array"]:
+            raise ValueError(f"job {self.id} is not an array; use logs() or follow()")
+        return self._outputs(status)
 
     def follow(self) -> Iterator[tuple[str, bytes]]:
         """Yield ("stdout" or "stderr", data) until the job ends.
 
-        A missing part causes a warning at once, and IncompleteOutputError after the rest.
+        For an array, each element's output comes when that has ended. A missing part causes a warning at once, and
+        IncompleteOutputError after the rest.
         """
-        return output.follow(self._transport, self._path, self.id)
+        try:
+            yield from output.follow(self._transport, self._path, self.id)
+            return
+        except ApiError as error:
+            status = self._status_of_array(error)
+        for _, result in self._outputs(status):
+            yield from ((name, data) for name, data in zip(STREAMS, (result.stdout, result.stderr)) if data)
 
     @contextmanager
     def _results(self, will_confirm: bool = True) -> Iterator[tuple[tarfile.TarFile, list[dict[str, str]], str]]:
         with tempfile.SpooledTemporaryFile(files.PART_SIZE) as content:
             receipt = files.download(self._transport, f"{self._path}/files", content, will_confirm)
-            try:
-                with files.ResultsReader(fileobj=content) as archive:
-                    yield archive, files.list_losses(archive), receipt
-            except tarfile.TarError as error:
-                raise WitanError(f"the results of job {self.id} are damaged: {error}") from None
+            with files.reading(f"job {self.id}"), files.ResultsReader(fileobj=content) as archive:
+                yield archive, files.list_losses(archive), receipt
+
+    @contextmanager
+    def _gather(self, status: dict[str, Any], directory: Path) -> Iterator[Download]:
+        """Take an array's files as its elements end."""
+        stage = Stage(directory, status["id"])
+        try:
+            with Rounds(self._transport, status, "files", self._position) as rounds:
+                array = ArrayFiles(rounds, stage)
+                array.take_until_end()
+            if stage.elements:
+                with closing(MergedArchive()) as archive:
+                    yield archive, array.merge(archive), rounds.receipt
+            else:
+                with self._results() as download:
+                    yield download
+        except BaseException:
+            if stage.elements:
+                logging.getLogger(__package__).warning(
+                    "job %s: %s may have the only copy of some results; fetch() into the same directory uses it",
+                    self.id, stage.path)
+            raise
+        stage.remove()
+
+    @contextmanager
+    def _download(self, directory: Path) -> Iterator[Download]:
+        """An ended job takes one request, unless an earlier call has staged a part of it."""
+        with ExitStack() as stack:
+            download: Download
+            if has_stages(directory) and (status := self.status())["array"] and status["download"]:
+                download = stack.enter_context(self._gather(status, directory))
+            else:
+                try:
+                    download = stack.enter_context(self._results())
+                except ApiError as error:
+                    status = self._status_of_array(error)
+                    if not status["download"]:
+                        raise
+                    download = stack.enter_context(self._gather(status, directory))
+            yield download
 
     def _warn(self, loss: dict[str, str], stacklevel: int = 3) -> None:
         warnings.warn(f"job {self.id}: {printable(loss)}", stacklevel=stacklevel)
@@ -149,7 +235,7 @@ class Job:
         """The caller has the results, so a failure only warns."""
         if not receipt:
             return
-        if any(loss["kind"] not in HARMLESS_LOSSES and not loss.get("never_saved") for loss in losses):
+        if not files.is_confirmable(losses):
             warnings.warn(f"job {self.id}: this copy may lack some files, so the results are not confirmed, and the "
                           "cluster keeps them. Fetch an array's elements singly; once you have what you need, "
                           "delete_results() deletes the rest", stacklevel=3)
@@ -163,13 +249,14 @@ class Job:
     def fetch(self, to: files.PathName = ".", *, overwrite: bool = False) -> list[Path]:
         """Copy the results of an ended job into a directory, and return their paths.
 
+        It waits for an array, and takes the files as the elements end, so they need not fit in the cluster at once.
         If a file is missing, this copies the others, and then raises ApiError.
         After a complete copy, the cluster need not keep them. If the job has not succeeded, or some elements were
         fetched earlier, a file that `overwrite` replaces is kept as NAME.local-1.
         """
-        with self._results() as (archive, losses, receipt):
+        with self._download(Path(to)) as (archive, losses, receipt):
             raise_if_replaced(losses)
-            is_partial = any(loss["kind"] == "released" for loss in losses)
+            is_partial = any(loss["kind"] == "released" or loss.get("is_refused") for loss in losses)
             if overwrite and (is_partial or not self._poll(0)["succeeded"]):
                 cause = "some elements were fetched earlier" if is_partial else "it did not succeed"
                 files.check_entries(archive, Path(to), overwrite)
@@ -180,13 +267,13 @@ class Job:
                 self._warn({"message": f"moved {len(moved)} version(s) that an earlier download kept apart, such as "
                                        f"{moved[0]}, to {files.REPLACED_DIRECTORY}"})
             self._log_earlier(files.list_entries(archive).values())
-        for loss in losses:
-            is_resolved = loss["kind"] == "dangling_link" and os.path.exists(Path(to, loss["path"]))
-            if loss["kind"] not in FAILING_LOSSES and not is_resolved:
-                self._warn(loss)
-        if not any(loss["kind"] == "lost" for loss in losses):
-            self._confirm(receipt, losses)
-        raise_for(losses, FAILING_LOSSES)
+            for loss in losses:
+                is_resolved = loss["kind"] == "dangling_link" and os.path.exists(Path(to, loss["path"]))
+                if loss["kind"] not in FAILING_LOSSES and not is_resolved:
+                    self._warn(loss)
+            if not any(loss["kind"] == "lost" for loss in losses):
+                self._confirm(receipt, losses)
+            raise_for(losses, FAILING_LOSSES)
         return paths
 
     def _find_file(self, archive: tarfile.TarFile, losses: list[dict[str, str]], name: str) -> tarfile.TarInfo:
@@ -240,7 +327,7 @@ class Job:
 
 @dataclass(frozen=True)
 class Result:
-    """The outcome of Client.run(). `exit_code` is None if the command did not run; `reason` says how it failed."""
+    """The outcome of a job or element. `exit_code` is None if the command did not run; `reason` says how it failed."""
     job: Job
     succeeded: bool
     exit_code: int | None

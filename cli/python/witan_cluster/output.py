@@ -37,11 +37,14 @@ def collect(job_id: str, source: Iterator[tuple[str, dict[str, Any]]]) -> bytes:
     return bytes(data)
 
 
+def raw_path(job_path: str, stream: str | None, tail_bytes: int | None) -> str:
+    # UPGRADE_FROM(0.6.0): stop sending `whole`, without which its schedulers hide a gap.
+    return with_query(f"{job_path}/output", {"stream": stream, "tail_bytes": tail_bytes, "whole": True})
+
+
 def read(transport: Transport, job_path: str, job_id: str, stream: str | None, tail_bytes: int | None) -> bytes:
     with suppress(ApiError, Interrupted):
-        # UPGRADE_FROM(0.6.0): stop sending `whole`, without which its schedulers hide a gap.
-        path = with_query(f"{job_path}/output", {"stream": stream, "tail_bytes": tail_bytes, "whole": True})
-        return bytes(transport.try_call("GET", path, timeout_s=RAW_TIMEOUT_S))
+        return bytes(transport.try_call("GET", raw_path(job_path, stream, tail_bytes), timeout_s=RAW_TIMEOUT_S))
     return collect(job_id, events(transport, job_path, stream=stream, tail_bytes=tail_bytes, follow=False))
 
 

@@ -3,6 +3,7 @@ from __future__ import annotations
 
 import hashlib
 import http.client
+import io
 import json
 import os
 import random
@@ -13,7 +14,7 @@ import time
 import warnings
 from contextlib import closing, contextmanager, suppress
 from functools import partial
-from typing import Any, Callable, Iterator, Mapping, TypeVar
+from typing import Any, Callable, Iterator, Mapping, Sequence, TypeVar, cast
 from urllib.parse import urlencode
 
 from .errors import ApiError, LoginError, UnavailableError, WitanError
@@ -28,6 +29,9 @@ CA_SIZE_MAX = 1 << 16
 # from older ones. Delete that request, and refuse a scheduler without the header.
 OLDEST_SERVER = (0, 6, 0)
 VERSION_HEADER = "Witan-Version"
+# Requests that are sent ahead of their responses. They fit the socket buffers, so sending never waits for reading.
+PIPELINE_WINDOW = 128
+RETRYABLE_STATUSES = (429, 502, 503, 504)
 
 
 class Interrupted(Exception):
@@ -51,6 +55,28 @@ class Connection(http.client.HTTPSConnection):
         poll = select.poll()
         poll.register(self.sock, select.POLLIN)
         return not poll.poll(0)
+
+    def send_ahead(self, method: str, paths: Sequence[str], headers: Mapping[str, str]) -> None:
+        """request() would wait for each response."""
+        host = f"[{self.host}]" if ":" in self.host else self.host.encode("idna").decode()
+        fields = "".join(f"{name}: {value}\r\n" for name, value in {"Host": f"{host}:{self.port}", **headers}.items())
+        if paths:
+            self.sock.sendall("".join(f"{method} {path} HTTP/1.1\r\n{fields}\r\n" for path in paths).encode())
+
+
+class PipelinedResponses(io.BufferedReader):
+    """Stands for the socket of several responses. Each would have a buffer of its own, and close it at its end."""
+
+    def makefile(self, mode: str) -> PipelinedResponses:
+        return self
+
+    def close(self) -> None:
+        pass
+
+    def next_response(self, method: str) -> http.client.HTTPResponse:
+        response = http.client.HTTPResponse(cast(Any, self), method=method)
+        response.begin()
+        return response
 
 
 def pinned_context(address: Address, fingerprint: str, supported: set[Address]) -> ssl.SSLContext:
@@ -178,7 +204,7 @@ class Transport:
             connection.sock.settimeout(timeout_s)
             connection.request(method, path, body, headers)
             with connection.getresponse() as response:
-                if response.status in (429, 502, 503, 504):
+                if response.status in RETRYABLE_STATUSES:
                     raise self.fail_over(address, api_error(response), True)
                 if response.status >= 300:
                     raise api_error(response)
@@ -191,6 +217,44 @@ class Transport:
         finally:
             if connection:
                 connection.close()
+
+    def pipeline(self, method: str, paths: Sequence[str], read: Callable[[int, http.client.HTTPResponse], T],
+                 headers: Mapping[str, str] | None = None) -> Iterator[T | ApiError]:
+        """Send repeatable requests without waiting for their responses, so that they share their round trips.
+
+        Yields each one's refusal, or what `read` returns for its position and response. This is one try, like open().
+        """
+        headers = {"Authorization": f"Bearer {self.login.token}", "Content-Length": "0", **(headers or {})}
+        position = 0
+        while position < len(paths):
+            address, connection = self.address, None
+            try:
+                connection = self.connect(address)
+                connection.sock.settimeout(READ_TIMEOUT_S)
+                with connection.sock.makefile("rb", buffering=0) as raw:
+                    responses, sent_count, is_open = PipelinedResponses(raw), position, True
+                    while position < len(paths) and is_open:
+                        if sent_count - position <= PIPELINE_WINDOW // 2:
+                            ahead = paths[sent_count:position + PIPELINE_WINDOW]
+                            connection.send_ahead(method, ahead, headers)
+                            sent_count += len(ahead)
+                        with responses.next_response(method) as response:
+                            if response.status in RETRYABLE_STATUSES:
+                                raise self.fail_over(address, api_error(response), True)
+                            outcome: T | ApiError = (read(position, response) if response.status < 300
+                                                     else api_error(response))
+                            response.read()
+                            is_open = not response.will_close  # as a proxy does after some number of requests
+                        position += 1
+                        yield outcome
+                if is_open:
+                    self.idle.append(connection)
+                    connection = None
+            except (OSError, http.client.HTTPException) as error:
+                raise self.fail_over(address, error, connection is not None) from None
+            finally:
+                if connection:
+                    connection.close()
 
     def retry(self, operation: Callable[[], T], repeatable: bool = True) -> T:
         """Call `operation` until it succeeds, or has kept failing for retry_s."""

@@ -1,0 +1,86 @@
+"""The directory in which fetch() keeps the archives of a running array, so that the cluster need not.
+
+    .witan-fetch-ID/INDEX.ATTEMPT.RECEIPT.HASH.tar
+
+A file gets such a name only once it is synced. The stage may hold the only copies, so it stays until all of them are
+delivered, and a later fetch() continues it.
+"""
+from __future__ import annotations
+
+import http.client
+import os
+import re
+import shutil
+import tempfile
+from contextlib import suppress
+from dataclasses import dataclass
+from pathlib import Path
+
+from . import files
+
+PREFIX = ".witan-fetch-"
+FILE_NAME = re.compile(r"(\d+)\.(\d+)\.(\d*)\.([0-9a-f]+)\.tar")
+
+
+@dataclass(frozen=True)
+class Staged:
+    path: Path
+    attempt: int
+    receipt: str  # empty unless the element may be confirmed
+    digest: str
+
+    def is_intact(self) -> bool:
+        try:
+            return short_digest(self.path) == self.digest
+        except OSError:
+            return False
+
+
+def short_digest(path: Path) -> str:
+    return files.digest(path.open("rb"))[:16].hex()
+
+
+def has_stages(directory: Path) -> bool:
+    return any(directory.glob(f"{PREFIX}*"))
+
+
+class Stage:
+    def __init__(self, directory: Path, array_id: str) -> None:
+        self.path = directory / f"{PREFIX}{array_id}"
+        self.elements: dict[int, Staged] = {}  # by index
+        found = [match for path in self.path.glob("*") if (match := FILE_NAME.fullmatch(path.name))]
+        for match in sorted(found, key=lambda match: int(match[2])):
+            self.elements[int(match[1])] = Staged(self.path / match[0], int(match[2]), match[3], match[4])
+
+    def store(self, index: int, attempt: int, response: http.client.HTTPResponse) -> bool:
+        """Keep an element's download. Returns whether that has an archive. It is durable after sync()."""
+        with files.storing(self.path):
+            self.path.parent.mkdir(parents=True, exist_ok=True)
+            self.path.mkdir(0o700, exist_ok=True)
+            fd, temporary = tempfile.mkstemp(dir=self.path)
+        out = open(fd, "wb")
+        try:
+            receipt = files.store_response(response, out, self.path)
+            with files.storing(self.path):
+                os.fsync(fd)
+                with files.reading(f"element {index}"), files.ResultsReader(temporary) as archive:
+                    has_archive = any(entry.name != files.REPORT_NAME for entry in archive)
+                    if not receipt.isdecimal() or not files.is_confirmable(files.list_losses(archive)):
+                        receipt = ""
+                digest = short_digest(Path(temporary))
+                staged = Staged(self.path / f"{index}.{attempt}.{receipt}.{digest}.tar", attempt, receipt, digest)
+                os.replace(temporary, staged.path)
+        finally:
+            with suppress(OSError):  # after a failed write, it tries again
+                out.close()
+            with suppress(FileNotFoundError):
+                os.unlink(temporary)
+        self.elements[index] = staged
+        return has_archive
+
+    def sync(self) -> None:
+        with files.storing(self.path):
+            files.sync_directories(self.path, [])
+
+    def remove(self) -> None:
+        shutil.rmtree(self.path, ignore_errors=True)
