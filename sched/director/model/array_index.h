@@ -72,8 +72,9 @@ struct array_state {
 	bool may_have_results;          /* see job_may_have_results(); of any element */
 	uint32_t output_count;          /* of the ended elements that have printed something */
 	uint64_t last_output_us;        /* the latest end of one with results.output_bytes */
-	uint32_t next_index;            /* lowest index that may not have a record */
-	uint32_t highest_index;         /* no higher index has a record */
+	uint64_t taken_us;      /* a client has taken the output of the ends up to this stamp */
+	uint32_t next_index;    /* lowest index that may not have a record */
+	uint32_t highest_index; /* no higher index has a record */
 	/* While it `follows`, only elements below this index may start without a record. */
 	uint32_t cleared_index;
 	bool follows; /* see sched/director/control/arrays/corresponding.h */

@@ -7,6 +7,8 @@
 #include "core/base/grow.h"
 #include "core/base/minmax.h"
 #include "sched/director/control/context.h"
+#include "sched/director/control/results/result_quota.h"
+#include "sched/director/control/results/result_retention.h"
 #include "sched/director/control/txn.h"
 #include "sched/proto/exec/output_hold.h"
 
@@ -22,6 +24,7 @@
 struct mark {
 	uint32_t end_count;
 	uint64_t total_cost; /* of that many ends */
+	uint64_t ended_us;   /* of the last of them */
 };
 
 struct array_reader {
@@ -29,7 +32,8 @@ struct array_reader {
 	uint64_t heard_us;
 	uint32_t counted_ends;
 	uint64_t total_cost, taken_cost;
-	struct mark *marks; /* of the ends that have not been taken */
+	uint64_t announced_cost; /* the workers know that so much has been taken */
+	struct mark *marks;      /* of the ends that have not been taken */
 	uint32_t mark_count, mark_capacity;
 };
 
@@ -94,13 +98,13 @@ static const struct job_entry *take_latest(const struct job_entry *cursors[ELEME
 	return entry;
 }
 
-static void add_mark(struct array_reader *reader)
+static void add_mark(struct array_reader *reader, uint64_t ended_us)
 {
 	if (reader->mark_count == MARKS_MAX)
 		reader->mark_count--;
 	GROW(reader->marks, reader->mark_capacity, reader->mark_count + 1, 16);
 	reader->marks[reader->mark_count++] =
-		(struct mark){reader->counted_ends, reader->total_cost};
+		(struct mark){reader->counted_ends, reader->total_cost, ended_us};
 }
 
 static uint32_t count_ends(const struct array_state *array)
@@ -115,7 +119,7 @@ static void count_new_ends(const struct director *d, const struct array_state *a
 {
 	const struct job_entry *cursors[ELEMENT_OUTCOME_COUNT], *entry;
 	uint32_t end_count = count_ends(array);
-	uint64_t cost = 0;
+	uint64_t cost = 0, ended_us = 0;
 
 	for (uint32_t i = 0; i < ELEMENT_OUTCOME_COUNT && end_count > reader->counted_ends; i++) {
 		cursors[i] = job_list_last(&array->ended[i]);
@@ -125,22 +129,27 @@ static void count_new_ends(const struct director *d, const struct array_state *a
 	if (end_count <= reader->counted_ends)
 		return;
 	for (uint64_t left = min_u64(end_count - reader->counted_ends, UNREAD_MAX);
-	     left > 0 && (entry = take_latest(cursors)); left--)
+	     left > 0 && (entry = take_latest(cursors)); left--) {
 		cost += cost_of(d, entry);
+		ended_us = max_u64(ended_us, entry->ended_us);
+	}
 	reader->counted_ends = end_count;
 	reader->total_cost += cost;
 	if (cost > 0)
-		add_mark(reader);
+		add_mark(reader, ended_us);
 }
 
-static void drop_taken_marks(struct array_reader *reader, uint32_t taken_count)
+static void drop_taken_marks(struct array_reader *reader, struct array_state *array,
+			     uint32_t taken_count)
 {
 	uint32_t passed = 0;
 
 	while (passed < reader->mark_count && reader->marks[passed].end_count <= taken_count)
-		reader->taken_cost = reader->marks[passed++].total_cost;
+		passed++;
 	if (passed == 0)
 		return;
+	reader->taken_cost = reader->marks[passed - 1].total_cost;
+	array->taken_us = reader->marks[passed - 1].ended_us;
 	reader->mark_count -= passed;
 	memmove(reader->marks, reader->marks + passed, reader->mark_count * sizeof(*reader->marks));
 }
@@ -160,6 +169,17 @@ bool array_readers_include(const struct director *d, const struct array_state *a
 	return find_reader(d, array->job) != NULL;
 }
 
+/* Every worker then asks about all its needed files, so this is not done in each round. */
+static void announce_taken(struct director *d, const struct array_state *array,
+			   struct array_reader *reader)
+{
+	if (reader->announced_cost == reader->taken_cost || array->last_output_us == 0)
+		return;
+	reader->announced_cost = reader->taken_cost;
+	result_quota_job_changed(d, array->entry);
+	result_retention_notify(d, array->job);
+}
+
 static void remove_reader(struct director *d, struct array_reader *reader)
 {
 	struct array_state *array = find_array(d, reader->array);
@@ -174,8 +194,10 @@ void array_readers_remove(struct director *d, struct array_state *array)
 {
 	struct array_reader *reader = find_reader(d, array->job);
 
-	if (reader)
-		remove_reader(d, reader);
+	if (!reader)
+		return;
+	announce_taken(d, array, reader);
+	remove_reader(d, reader);
 }
 
 void array_readers_note_position(struct director *d, struct array_state *array,
@@ -194,7 +216,9 @@ void array_readers_note_position(struct director *d, struct array_state *array,
 			.counted_ends = (uint32_t)min_u64(taken_count, count_ends(array))};
 	}
 	reader->heard_us = d->now_us;
-	drop_taken_marks(reader, taken_count);
+	drop_taken_marks(reader, array, taken_count);
+	if (reader->taken_cost - reader->announced_cost >= COST_LIMIT / 2)
+		announce_taken(d, array, reader);
 }
 
 /* After a retry there are fewer ends, which the marks no longer describe. */
@@ -212,6 +236,8 @@ static void array_readers_turn(struct director *d)
 		struct array_state *array = find_array(d, reader->array);
 
 		if (!is_current(d, reader, array)) {
+			if (array)
+				announce_taken(d, array, reader);
 			remove_reader(d, reader);
 			continue;
 		}

@@ -1,9 +1,8 @@
 /* Makes an array wait for a client that takes its elements' output as they end, and has fallen behind.
  *
- * What elements print meanwhile is cache, which workers evict for room.
- * So no further element starts while the output that
- * the client has yet to take is a quarter of what a worker keeps. None of this is stored: the client
- * repeats its position in every round, also to a new director. */
+ * Output is needed (unread_output.h) until the client has taken it. To bound it, no further element
+ * starts while the output that the client has yet to take is a quarter of what a worker keeps. The client
+ * repeats its position in every round, also to a new director, and that adds no commit. */
 #pragma once
 
 #include "sched/director/control/module.h"

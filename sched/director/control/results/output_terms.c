@@ -16,19 +16,24 @@ static bool has_expired(const struct director *d, const struct array_state *arra
 	       running_time_us(d) > until_us;
 }
 
+static uint64_t released_us(const struct array_state *array)
+{
+	return max_u64(array->results.output_released_us, array->taken_us);
+}
+
 bool output_terms_is_needed(const struct director *d, const struct job_entry *entry)
 {
 	const struct array_state *array = job_index_as_array(&d->jobs, entry);
 
 	if (array)
-		return array->last_output_us > array->results.output_released_us &&
-		       !has_expired(d, array) && results_fate(d, entry) != RESULTS_DELETED;
+		return array->last_output_us > released_us(array) && !has_expired(d, array) &&
+		       results_fate(d, entry) != RESULTS_DELETED;
 	if (entry->unread_kib == 0)
 		return false;
 	array = job_index_parent_array(&d->jobs, entry);
 	if (!array || !entry->ended)
 		return true;
-	return entry->ended_us > array->results.output_released_us && !has_expired(d, array) &&
+	return entry->ended_us > released_us(array) && !has_expired(d, array) &&
 	       results_fate(d, entry) != RESULTS_DELETED;
 }
 
@@ -58,16 +63,23 @@ static void void_term(const struct director *d, const struct array_state *array,
 const struct job *output_terms_observe(struct director *d, const struct job_entry *entry,
 				       const struct job *job, struct job *copy)
 {
-	if (!job_is_array(job) || entry->ended == job_state_is_ended(job->state))
-		return job;
-	const struct array_state *array = job_index_as_array(&d->jobs, entry);
+	const struct array_state *array =
+		job_is_array(job) ? job_index_as_array(&d->jobs, entry) : NULL;
 
 	if (!array)
 		return job;
+	const bool has_taken =
+		array->last_output_us > 0 && array->taken_us > job->results.output_released_us;
+	const bool ends_or_resumes = entry->ended != job_state_is_ended(job->state);
+
+	if (!has_taken && !ends_or_resumes)
+		return job;
 	*copy = *job;
-	if (entry->ended)
+	if (has_taken)
+		copy->results.output_released_us = array->taken_us;
+	if (ends_or_resumes && entry->ended)
 		void_term(d, array, copy);
-	else
+	else if (ends_or_resumes)
 		begin_term(d, array, copy);
 	return copy;
 }

@@ -6,7 +6,8 @@
 
 struct director;
 
-/* Call with each record that is staged. Returns `job`, or `copy` if an array's term begins or is void. */
+/* Call with each record that is staged. Returns `job`, or `copy` if an array's term begins or is void,
+ * or if a client has taken more of its output. */
 const struct job *output_terms_observe(struct director *d, const struct job_entry *entry,
 				       const struct job *job, struct job *copy);
 /* For file_need(): whether the element, or any element of the array, has output that is needed. */

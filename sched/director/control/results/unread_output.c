@@ -11,11 +11,6 @@
 
 /* --- The need --- */
 
-static bool wants_output_kept(const struct director *d, const struct array_state *array)
-{
-	return !array->results.is_output_unwanted && !array_readers_include(d, array);
-}
-
 /* An array waits only once it has needed output, so the first elements of many arrays could exceed any
  * quota. They must fill neither the disk nor the state. */
 static bool is_room_exhausted(const struct director *d, const struct array_state *array,
@@ -49,7 +44,7 @@ uint64_t unread_output_record_report(const struct director *d, struct job *job, 
 	const struct job_entry *entry = job_index_find(&d->jobs, job->id);
 	const struct array_state *array = entry ? job_index_parent_array(&d->jobs, entry) : NULL;
 
-	if (!array || !wants_output_kept(d, array) || is_room_exhausted(d, array, worker))
+	if (!array || array->results.is_output_unwanted || is_room_exhausted(d, array, worker))
 		return 0;
 	job->results.output_bytes += report->out_size + report->err_size;
 	job->results.keep_s = (uint32_t)max_u64(job->results.keep_s, report->results_keep_s);
@@ -58,7 +53,8 @@ uint64_t unread_output_record_report(const struct director *d, struct job *job, 
 
 bool unread_output_may_grow(const struct director *d, const struct array_state *array)
 {
-	return file_is_needed(d, array->entry, FILE_OUTPUT) && wants_output_kept(d, array);
+	return file_is_needed(d, array->entry, FILE_OUTPUT) && !array->results.is_output_unwanted &&
+	       !array_readers_include(d, array);
 }
 
 static struct pending_batch *stage_as_cache(struct director *d, struct job_entry *entry,

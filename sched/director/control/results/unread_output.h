@@ -1,8 +1,9 @@
 /* What an array prints is needed (file_need.h) until `witan run` or `witan logs` has printed all of it,
  * `--results` has stored it, or its owner deletes it. Otherwise it has a term (output_terms.h).
  *
- * That concerns an element that ends while no client takes the array's output, and whose record cannot
- * hold all that it printed. Output beside an archive stays with that instead.
+ * That concerns an element whose record cannot hold all that it printed. Output beside an archive stays
+ * with that instead. A client that takes the output as the elements end releases it as it goes
+ * (array_readers.h).
  *
  * Smaller output needs no file. The history keeps those elements as if the array had `keep`, but they make
  * no array wait, so that ends once the state is half full. */
@@ -24,7 +25,7 @@ struct pending_batch *unread_output_stage_release(struct director *d, struct job
 struct pending_batch *unread_output_stage_read(struct director *d, struct job_entry *entry,
 					       struct job *array);
 
-/* Whether the array has needed output, and its further elements would add to that. */
+/* Whether the array has needed output, and no client will take that of its further elements. */
 bool unread_output_may_grow(const struct director *d, const struct array_state *array);
 
 /* Whether the array's record outlasts the history's limit on jobs, for small output. As many again may,

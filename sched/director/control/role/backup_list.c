@@ -10,6 +10,7 @@
 #include "sched/director/control/role/standbys.h"
 #include "sched/director/control/workers/scheduler_records.h"
 #include "sched/job/records/codec.h"
+#include "sched/job/records/output_sources.h"
 #include "sched/job/records/result_copy.h"
 #include "sched/job/records/result_sources.h"
 
@@ -58,18 +59,9 @@ static void add_pinned(const struct director *d, struct buffer *list, const stru
 }
 
 /* Pinned copies have rows of their own. */
-static void add_unpinned_results(const struct director *d, const struct job_entry *entry,
-				 const struct job *job, struct buffer *list)
+static void add_unpinned_copies(const struct director *d, const struct result_source *sources,
+				uint32_t count, const char *needed_by, struct buffer *list)
 {
-	struct result_source sources[STEPS_MAX];
-	const uint32_t count = result_sources_list(job, sources);
-	char needed_by[64];
-
-	snprintf(needed_by, sizeof(needed_by), "the results of job %.8s", id_text(job->id).s);
-	if (file_is_needed(d, entry, FILE_UNPACKED))
-		add_line(list, BACKUP_ON_WORKER, &(struct blob_id){0}, needed_by);
-	if (!file_is_needed(d, entry, FILE_RESULTS))
-		return;
 	for (uint32_t i = 0; i < count; i++) {
 		struct result_copy copy = {0};
 
@@ -83,6 +75,29 @@ static void add_unpinned_results(const struct director *d, const struct job_entr
 		else if (!result_copy_is_pinned(&copy))
 			add_line(list, BACKUP_SPARE, &copy.blob, needed_by);
 	}
+}
+
+static void add_unpinned_results(const struct director *d, const struct job_entry *entry,
+				 const struct job *job, struct buffer *list)
+{
+	struct result_source sources[STEPS_MAX];
+	char needed_by[64];
+
+	snprintf(needed_by, sizeof(needed_by), "the results of job %.8s", id_text(job->id).s);
+	if (file_is_needed(d, entry, FILE_UNPACKED))
+		add_line(list, BACKUP_ON_WORKER, &(struct blob_id){0}, needed_by);
+	if (file_is_needed(d, entry, FILE_RESULTS))
+		add_unpinned_copies(d, sources, result_sources_list(job, sources), needed_by, list);
+}
+
+static void add_unpinned_output(const struct director *d, const struct job *job,
+				struct buffer *list)
+{
+	struct result_source sources[STEPS_MAX];
+	char needed_by[64];
+
+	snprintf(needed_by, sizeof(needed_by), "the output of job %.8s", id_text(job->id).s);
+	add_unpinned_copies(d, sources, output_sources_list(job, sources), needed_by, list);
 }
 
 /* A retry continues from the checkpoint, and needs the job's upload for that. */
@@ -134,6 +149,8 @@ void backup_list_add_row(const struct director *d, struct bytes key, struct byte
 		return;
 	if (job.spec.exec_options.files.download.len > 0)
 		add_unpinned_results(d, entry, &job, list);
+	if (file_is_needed(d, entry, FILE_OUTPUT))
+		add_unpinned_output(d, &job, list);
 	if (job.checkpoint.checked_attempt > 0 && file_is_needed(d, entry, FILE_CHECKPOINT))
 		add_unpinned_checkpoint(&job, &references, list);
 }
