@@ -63,8 +63,8 @@ struct job_results {
 	uint64_t output_released_us; /* that of elements which had ended by then is cache */
 	uint64_t output_until_us;    /* the end of its term in running time; 0 before it begins */
 	bool is_output_unwanted;     /* that of further elements is cache too, until a retry */
-	uint32_t
-		directory_attempt; /* the last attempt whose worker has cached its directory, or 0 */
+	/* The last attempt whose worker has cached its directory, or 0 if none is to stay. */
+	uint32_t directory_attempt;
 };
 
 /* Of the attempts whose files outlast them; see output_verdict.h. */

@@ -49,14 +49,19 @@ static uint32_t encode_other_variables(struct pack *p, struct bytes env,
 	return kept;
 }
 
-bool launch_is_packing_job(const struct job_spec *spec)
+struct bytes launch_packing_source(struct bytes command)
 {
 	struct unpack u;
 
-	if (!spec->is_admin_exec || spec->command.len == 0 ||
-	    unpack_init_array(&u, spec->command) != 1)
-		return false;
-	return bytes_equal(unpack_text(&u, JOB_TEXT_MAX), BYTES(PACK_COMMAND));
+	if (unpack_init_array(&u, command) != 2 ||
+	    !bytes_equal(unpack_text(&u, JOB_TEXT_MAX), BYTES(PACK_COMMAND)))
+		return (struct bytes){0};
+	return unpack_text(&u, JOB_TEXT_MAX);
+}
+
+bool launch_is_packing_job(const struct job_spec *spec)
+{
+	return spec->is_admin_exec && launch_packing_source(job_spec_step(spec, 0).command).len > 0;
 }
 
 struct bytes launch_environment(const struct job *job, struct launch_variables *added,

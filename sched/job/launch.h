@@ -3,12 +3,15 @@
 
 #include "sched/job/job.h"
 
-/* The command of a packing job, for listings. No such program exists. */
+/* The command of a packing job's steps. No such program exists. Its argument is the value for
+ * SOURCE_VARIABLE. */
 #define PACK_COMMAND "witan-pack-directory"
 
 /* Whether the director has submitted it for `job fetch` (sched/director/rpc/job_pack.c). An admin could
  * imitate that, but nobody else. */
 bool launch_is_packing_job(const struct job_spec *spec);
+/* The argument of PACK_COMMAND, borrowed from the encoded `command`. Empty for any other command. */
+struct bytes launch_packing_source(struct bytes command);
 
 struct output_path {
 	char s[OUTPUT_PATH_MAX];

@@ -86,8 +86,7 @@ static bool save_results(const struct file_steps *files, bool is_final, bool are
 		supervisor_status_set_packing(PACKING_DONE);
 	else if (is_final)
 		supervisor_status_set_packing(PACKING_FAILED);
-	if (may_keep && outcome != SAVED_NOTHING &&
-	    (gaps.missing.len > 0 || gaps.unwritten.len > 0))
+	if (may_keep && outcome != SAVED_NOTHING && output_gaps_have_path(gaps))
 		supervisor_status_set_cached_bytes(kept_directory_measure());
 	return outcome == SAVED_ALL;
 }

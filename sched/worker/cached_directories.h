@@ -3,8 +3,8 @@
  * Each is the UNPACKED_DIRECTORY of its attempt, and is evicted whole, apart from the attempt's output
  * and archive. The table has its own file. If that is lost, they go with their attempts.
  *
- * The worker asks about each as about an idle shared workdir (workdir_table.h), and removes those that
- * no record names. */
+ * The worker asks about them with its archives (result_checks.h), and removes those that no record
+ * names. */
 #pragma once
 
 #include "core/machine/disk.h"
@@ -24,7 +24,7 @@ struct cached_directory {
 struct cached_directories {
 	struct cached_directory items[CACHED_DIRECTORIES_MAX]; /* the oldest first */
 	uint32_t count;
-	uint64_t next_question_us, next_trim_us; /* for workdirs.c */
+	uint64_t next_trim_us; /* for workdirs.c */
 	uint64_t bytes;
 };
 

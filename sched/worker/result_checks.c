@@ -14,6 +14,10 @@
 #define NEEDED_INTERVAL_US   UINT64_C(600000000)
 #define ANSWER_TIMEOUT_US    UINT64_C(10000000)
 #define RELEASES_PER_REQUEST 64u
+/* A task's directory is obsolete once the job succeeds, which is usually soon after the task's end. So
+ * the pause between questions about directories doubles from the last such end. */
+#define DIRECTORY_PAUSE_MIN_US UINT64_C(250000)
+#define DIRECTORY_PAUSE_MAX_US UINT64_C(60000000)
 /* A round visits every archive, so the pause after one that a change has caused grows with them. */
 #define PAUSE_PER_ARCHIVE_US UINT64_C(5)
 /* The director is told when the free space has changed by this fraction. */
@@ -216,6 +220,37 @@ static void add_output(struct worker *w, uint64_t cutoff_wall_us)
 	}
 }
 
+void result_checks_directory_reported(struct worker *w)
+{
+	struct worker_result_checks *checks = &w->result_checks;
+
+	checks->directory_pause_us = DIRECTORY_PAUSE_MIN_US;
+	checks->next_directories_us =
+		min_u64(checks->next_directories_us, w->now_us + DIRECTORY_PAUSE_MIN_US);
+}
+
+static uint64_t next_directories_us(const struct worker *w)
+{
+	return w->spool.directories.count > 0 ? w->result_checks.next_directories_us : UINT64_MAX;
+}
+
+static void add_directories(struct worker *w)
+{
+	struct worker_result_checks *checks = &w->result_checks;
+	const struct cached_directories *cached = &w->spool.directories;
+
+	GROW(checks->items, checks->capacity, checks->count + cached->count, 16);
+	for (uint32_t i = 0; i < cached->count; i++)
+		checks->items[checks->count++] =
+			(struct result_check){.attempt = cached->items[i].attempt,
+					      .state = RESULT_CACHE,
+					      .is_directory = true};
+	checks->directory_pause_us =
+		min_u64(max_u64(2 * checks->directory_pause_us, DIRECTORY_PAUSE_MIN_US),
+			DIRECTORY_PAUSE_MAX_US);
+	checks->next_directories_us = w->now_us + checks->directory_pause_us;
+}
+
 /* `finds_expired` is false for the rounds that follow changes: an archive that a dependent keeps
  * beyond its time would be in each of them. */
 static void begin_round(struct worker *w, enum check_scope scope, bool finds_expired)
@@ -237,6 +272,8 @@ static void begin_round(struct worker *w, enum check_scope scope, bool finds_exp
 	}
 	if (scope >= CHECK_NEEDED || cutoff_wall_us > 0)
 		add_output(w, scope >= CHECK_NEEDED ? UINT64_MAX : cutoff_wall_us);
+	if (w->now_us >= next_directories_us(w))
+		add_directories(w);
 	if (!has_needed_files(&w->spool))
 		checks->next_overdue_us = UINT64_MAX;
 	if (scope >= CHECK_STORED)
@@ -285,6 +322,8 @@ void result_checks_turn(struct worker *w, struct outbox *outbox)
 		repeat_round(checks);
 		want_round(checks, CHECK_NEEDED); /* the lost frame may have had new receipts */
 	}
+	if (w->now_us >= next_directories_us(w))
+		want_round(checks, CHECK_OVERDUE);
 	const bool is_due = w->now_us >= checks->next_overdue_us;
 
 	if (checks->scope == CHECK_NOTHING && (is_due || checks->wanted != CHECK_NOTHING)) {
@@ -305,8 +344,9 @@ uint64_t result_checks_deadline_us(const struct worker *w)
 
 	if (!w->session.attached)
 		return UINT64_MAX;
-	const uint64_t round_us =
-		checks->answer_due_us != 0 ? checks->answer_due_us : checks->next_overdue_us;
+	const uint64_t round_us = checks->answer_due_us != 0 ? checks->answer_due_us
+							     : min_u64(checks->next_overdue_us,
+								       next_directories_us(w));
 
 	return w->spool.results_changed
 		       ? min_u64(round_us, max_u64(w->now_us, checks->next_change_us))
@@ -365,6 +405,9 @@ void result_checks_handle_states(struct worker *w, const struct event *event, st
 	for (uint32_t i = 0; i < frame.count; i++) {
 		if (frame.items[i].is_output)
 			apply_output_state(w, &frame.items[i]);
+		else if (frame.items[i].is_directory)
+			cached_directories_evict(&w->spool.directories, frame.items[i].attempt,
+						 outbox);
 		else if (!ignores_release(w, &frame.items[i], frame.is_answer))
 			apply_state(w, &frame.items[i], outbox);
 	}

@@ -11,7 +11,8 @@ struct worker_result_checks {
 	enum check_scope wanted; /* for the next round */
 	uint64_t next_overdue_us, next_needed_us;
 	uint64_t next_change_us; /* no earlier round follows a change */
-	bool has_attached;       /* since the agent started */
+	uint64_t next_directories_us, directory_pause_us;
+	bool has_attached; /* since the agent started */
 	/* The last round of moves in which it reported holding nothing. */
 	uint64_t empty_move_round;
 
@@ -29,6 +30,8 @@ void result_checks_fini(struct worker *w);
 /* No archive is needed, or about to be saved. */
 bool result_checks_holds_nothing(const struct worker *w);
 void result_checks_attached(struct worker *w);
+/* The director has recorded the end of an attempt whose directory is cached. */
+void result_checks_directory_reported(struct worker *w);
 void result_checks_handle_states(struct worker *w, const struct event *event,
 				 struct outbox *outbox);
 struct result_room result_checks_measure_room(const struct worker *w);

@@ -1,5 +1,5 @@
-/* Lifecycle of shared workdirs: tracks their use, asks the director about idle ones and about cached
- * private ones, and removes them. */
+/* Lifecycle of shared workdirs: tracks their use, asks the director about idle ones, and removes them.
+ * Also keeps the cached private ones within their room. */
 #include "core/base/minmax.h"
 #include "sched/worker/internal.h"
 #include "sched/worker/needed_results.h"
@@ -52,23 +52,6 @@ static void remove_workdir(struct worker *w, struct workdir *workdir, struct out
 	workdir_table_remove(&w->workdirs, workdir);
 }
 
-static void ask_about_run(struct worker *w, struct id job, uint32_t run, struct outbox *outbox)
-{
-	workdirs_ask_director(w, (struct attempt){.job = job, .step = STEPS_MAX, .number = run},
-			      outbox);
-}
-
-static void handle_ack_for_cache(struct worker *w, const struct report_ack *ack,
-				 struct outbox *outbox)
-{
-	const struct attempt attempt = {.job = ack->attempt.job, .number = ack->attempt.number};
-
-	if (ack->attempt.step == STEPS_MAX && ack->release_workdir)
-		cached_directories_evict(&w->spool.directories, attempt, outbox);
-	else if (cached_directories_include(&w->spool.directories, ack->attempt))
-		ask_about_run(w, attempt.job, attempt.number, outbox);
-}
-
 /* Cached directories may use whatever room is free, but displace output from only half of the room for
  * cache. */
 void workdirs_trim_cache(struct worker *w, struct outbox *outbox)
@@ -105,29 +88,11 @@ static uint64_t next_trim_us(const struct worker *w)
 	return w->spool.directories.count > 0 ? w->spool.directories.next_trim_us : UINT64_MAX;
 }
 
-static uint64_t next_cache_question_us(const struct worker *w)
-{
-	if (w->spool.directories.count == 0 || !w->session.attached || !worker_epoch_is_synced(w))
-		return UINT64_MAX;
-	return w->spool.directories.next_question_us;
-}
-
-static void ask_about_cache(struct worker *w, struct outbox *outbox)
-{
-	struct cached_directories *cached = &w->spool.directories;
-
-	if (w->now_us < next_cache_question_us(w))
-		return;
-	cached->next_question_us = w->now_us + IDLE_REPORT_INTERVAL_US;
-	for (uint32_t i = 0; i < cached->count && outbox_has_space(outbox); i++)
-		ask_about_run(w, cached->items[i].attempt.job, cached->items[i].attempt.number,
-			      outbox);
-}
-
 void workdirs_handle_report_ack(struct worker *w, const struct report_ack *ack,
 				struct outbox *outbox)
 {
-	handle_ack_for_cache(w, ack, outbox);
+	if (cached_directories_include(&w->spool.directories, ack->attempt))
+		result_checks_directory_reported(w);
 	for (uint32_t i = w->workdirs.count; i-- > 0;) {
 		struct workdir *workdir = &w->workdirs.items[i];
 
@@ -159,14 +124,14 @@ void workdirs_turn(struct worker *w, struct outbox *outbox)
 		forget_evicted(w, outbox);
 		workdirs_trim_cache(w, outbox);
 	}
-	ask_about_cache(w, outbox);
 	for (uint32_t i = 0; i < w->workdirs.count; i++) {
 		struct workdir *workdir = &w->workdirs.items[i];
 
 		if (workdir->idle_since_us && w->now_us >= workdir->next_report_us &&
 		    w->session.attached && worker_epoch_is_synced(w)) {
 			workdir->next_report_us = w->now_us + IDLE_REPORT_INTERVAL_US;
-			ask_about_run(w, workdir->job, workdir->run, outbox);
+			workdirs_ask_director(
+				w, (struct attempt){workdir->job, STEPS_MAX, workdir->run}, outbox);
 		}
 	}
 	while (keeper_client_is_ready(w) && (excess = workdir_table_find_excess(&w->workdirs))) {
@@ -179,7 +144,7 @@ void workdirs_turn(struct worker *w, struct outbox *outbox)
 
 uint64_t workdirs_deadline_us(const struct worker *w)
 {
-	uint64_t deadline_us = min_u64(next_trim_us(w), next_cache_question_us(w));
+	uint64_t deadline_us = next_trim_us(w);
 
 	for (uint32_t i = 0;
 	     i < w->workdirs.count && w->session.attached && worker_epoch_is_synced(w); i++)

@@ -1,11 +1,13 @@
 /* Request handler for `witan job fetch ID PATH`.
  *
  * It submits a packing job: an ordinary job of the same owner, on the worker that has the directory,
- * whose supervisor packs the paths from there and runs no command. It passes the checks of a submission,
- * so it can read nothing that the owner's other jobs cannot. The files themselves may have made that worker
- * unhealthy, so it is placed like an admin's exec. So it also passes `node disable`, maintenance windows
- * and a failing prolog. That is safe because it runs no code of its owner's, takes no sessions or signals,
- * and reads nothing outside the directory. */
+ * whose supervisor packs the paths from there and runs no command. For several directories, it has a
+ * parallel step for each, so that their files are merged like those of any steps. It passes the checks of
+ * a submission, so it can read nothing that the owner's other jobs cannot.
+ *
+ * The files themselves may have made the worker unhealthy, so it is placed like an admin's exec. It then
+ * also passes `node disable`, maintenance windows and a failing prolog. That is safe because it runs no
+ * code of its owner's, takes no sessions or signals, and reads nothing outside the directory. */
 #include <stdio.h>
 #include <string.h>
 
@@ -27,32 +29,42 @@
 	"first ten of an array), if its files could not be packed, or if it has failed and has "   \
 	"several steps"
 
-/* What a packing job's spec borrows from. */
-struct spec_storage {
-	struct buffer command, env, constraints;
+struct directories {
+	struct result_source items[STEPS_MAX];
+	uint32_t count;
 };
 
-static void encode_lists(const struct job *job, const struct result_source *source,
-			 struct spec_storage *storage)
+/* What the step that packs one directory borrows from. */
+struct step_storage {
+	struct buffer command, constraints;
+};
+
+/* The caller frees `storage`, also after an error. */
+static enum err build_step(const struct job *job, const struct result_source *source,
+			   struct step_storage *storage, struct job_step *step)
 {
 	const struct attempt attempt = source->attempt;
+	const bool is_shared = attempt.step == STEP_OF_SHARED_WORKDIR;
 	char constraint[sizeof("node=") + ID_TEXT_LEN];
-	char variable[sizeof(SOURCE_VARIABLE SOURCE_OVERLAY_SUFFIX) + ID_TEXT_LEN + 32];
+	char name[sizeof(SOURCE_OVERLAY_SUFFIX) + ID_TEXT_LEN + 32];
 
+	*storage = (struct step_storage){BUFFER_INIT(JOB_TEXT_MAX), BUFFER_INIT(JOB_SIZE_MAX)};
 	snprintf(constraint, sizeof(constraint), "node=%s", id_text(source->worker).s);
-	if (attempt.step == STEP_OF_SHARED_WORKDIR)
-		snprintf(variable, sizeof(variable), SOURCE_VARIABLE "=%s.%u",
-			 id_text(attempt.job).s, attempt.number);
+	if (is_shared)
+		snprintf(name, sizeof(name), "%s.%u", id_text(attempt.job).s, attempt.number);
 	else
-		snprintf(variable, sizeof(variable), SOURCE_VARIABLE "=%s.%u.%u%s",
-			 id_text(attempt.job).s, attempt.step, attempt.number,
-			 job->spec.overlay ? SOURCE_OVERLAY_SUFFIX : "");
-	must_ok(string_array_encode((const char *[]){PACK_COMMAND}, 1, &storage->command));
-	must_ok(string_array_encode((const char *[]){variable}, 1, &storage->env));
+		snprintf(name, sizeof(name), "%s.%u.%u%s", id_text(attempt.job).s, attempt.step,
+			 attempt.number, job->spec.overlay ? SOURCE_OVERLAY_SUFFIX : "");
+	must_ok(string_array_encode((const char *[]){PACK_COMMAND, name}, 2, &storage->command));
 	/* Another worker could take the id as its name, so the certified constraints still apply. */
-	if (certified_constraints_copy(constraint, job->spec.constraints, &storage->constraints) !=
-	    OK)
-		buffer_clear(&storage->constraints);
+	const enum err err = certified_constraints_copy(
+		constraint,
+		is_shared ? job->spec.constraints : job_step_constraints(job, attempt.step),
+		&storage->constraints);
+
+	*step = (struct job_step){.command = buffer_bytes(&storage->command),
+				  .constraints = buffer_bytes(&storage->constraints)};
+	return err;
 }
 
 /* The image is not pulled. It gives the packer the container's users, and confines its links. */
@@ -64,13 +76,10 @@ static void copy_image(const struct job_image *from, struct job_image *to)
 	snprintf(to->entrypoint, sizeof(to->entrypoint), PACK_COMMAND);
 }
 
-static void build_spec(const struct job *job, struct bytes download,
-		       const struct spec_storage *storage, struct job_spec *spec)
+/* It has no command yet. */
+static void build_spec(const struct job *job, struct bytes download, struct job_spec *spec)
 {
-	*spec = (struct job_spec){.command = buffer_bytes(&storage->command),
-				  .env = buffer_bytes(&storage->env),
-				  .constraints = buffer_bytes(&storage->constraints),
-				  .on_lost = ON_LOST_FAIL,
+	*spec = (struct job_spec){.on_lost = ON_LOST_FAIL,
 				  .priority = job->spec.priority,
 				  .is_exec = true,
 				  .exec_options.files.download = download};
@@ -99,75 +108,90 @@ static bool find_step(const struct job *job, const char *text, uint32_t *step)
 	return true;
 }
 
-/* Returns NULL, or why the request does not name one of the job's directories. */
-static const char *choose_directory(const struct director *d, const struct job *job,
-				    const char *step_name, struct result_source *source)
+/* Returns NULL, or why the request names none of the job's directories. */
+static const char *choose_directories(const struct director *d, const struct job *job,
+				      const char *step_name, struct directories *out)
 {
 	uint32_t step;
 
-	if (step_name[0] == '\0')
-		return job_directories_are_several(d, job)
-			       ? "several steps have left files that could not be packed; fetch "
-				 "those of each with --step, by its name or number"
-			       : NULL;
-	if (!find_step(job, step_name, &step))
-		return "the job has no such step; `witan job show` lists its steps";
-	if (!job_directories_find_step(d, job, step, source) || id_is_none(source->worker))
-		return "that step has left no directory";
-	return NULL;
-}
-
-/* Returns NULL, or why there is no directory to pack. */
-static const char *find_source(const struct director *d, const struct job *job, const char *step,
-			       struct result_source *source)
-{
 	if (job_is_array(job))
 		return "each element of an array has its own directory; name one, as in ID.1";
 	if (!job_state_is_ended(job->state))
 		return "the job has not ended; `witan job wait` waits for it";
-	if (job_directories_find(d, job, source) == DIRECTORY_NONE || id_is_none(source->worker))
+	out->count = job_directories_list(d, job, out->items);
+	if (out->count == 0)
 		return ERROR_NO_DIRECTORY;
-	const char *problem = choose_directory(d, job, step, source);
+	if (step_name[0] == '\0')
+		return NULL;
+	if (!find_step(job, step_name, &step))
+		return "the job has no such step; `witan job show` lists its steps";
+	if (!job_directories_find_step(d, job, step, &out->items[0]))
+		return "that step has left no directory";
+	out->count = 1;
+	return NULL;
+}
 
-	if (problem)
-		return problem;
-	if (worker_table_is_removed(&d->workers, source->worker))
-		return "the job's directory was on a worker that has been removed";
-	const struct worker_entry *worker = worker_table_find(&d->workers, source->worker);
+/* Returns NULL, or why they cannot be packed now. */
+static const char *check_workers(const struct director *d, const struct directories *directories)
+{
+	for (uint32_t i = 0; i < directories->count; i++) {
+		const struct id id = directories->items[i].worker;
+		const struct worker_entry *worker = worker_table_find(&d->workers, id);
+		const bool is_removed = worker_table_is_removed(&d->workers, id);
 
-	if (!worker || !worker_entry_is_attached(worker))
-		return "the job's directory is on a worker that is not connected; try again once "
-		       "it is back";
+		if (!is_removed && worker_entry_is_attached(worker))
+			continue;
+		if (directories->count > 1)
+			return "one of the job's directories is on a worker that is not connected; "
+			       "choose the others with --step, as `witan job steps` lists them";
+		return is_removed ? "the job's directory was on a worker that has been removed"
+				  : "the job's directory is on a worker that is not connected; try "
+				    "again once it is back";
+	}
 	return NULL;
 }
 
 static void submit_packing_job(struct director *d, const struct job *job,
-			       const struct result_source *source,
+			       const struct directories *directories,
 			       const struct job_pack_request *args,
 			       const struct submit_origin *origin)
 {
-	struct spec_storage storage = {.command = BUFFER_INIT(JOB_TEXT_MAX),
-				       .env = BUFFER_INIT(JOB_TEXT_MAX),
-				       .constraints = BUFFER_INIT(JOB_SIZE_MAX)};
+	AUTO_BUFFER encoded_steps = BUFFER_INIT(JOB_SIZE_MAX);
+	struct step_storage storage[STEPS_MAX];
+	struct job_step steps[STEPS_MAX];
 	struct submit_request submit;
+	bool fits = true;
 
-	encode_lists(job, source, &storage);
+	must(directories->count > 0);
 	memcpy(submit.key, args->key, sizeof(submit.key));
-	build_spec(job, args->download, &storage, &submit.spec);
-	if (storage.constraints.len == 0)
-		reply_refuse(d, &origin->reply, EXIT_USAGE, ERROR_JOB_TOO_LARGE);
-	else
+	build_spec(job, args->download, &submit.spec);
+	for (uint32_t i = 0; i < directories->count; i++) {
+		if (build_step(job, &directories->items[i], &storage[i], &steps[i]) != OK)
+			fits = false;
+		steps[i].with_previous = i > 0;
+	}
+	if (directories->count == 1) {
+		submit.spec.command = steps[0].command;
+		submit.spec.constraints = steps[0].constraints;
+	} else if (fits) {
+		fits = job_steps_encode(steps, directories->count, &encoded_steps) == OK;
+		submit.spec.steps = buffer_bytes(&encoded_steps);
+	}
+	if (fits)
 		rpc_submit_job(d, &submit, origin);
-	buffer_fini(&storage.command);
-	buffer_fini(&storage.env);
-	buffer_fini(&storage.constraints);
+	else
+		reply_refuse(d, &origin->reply, EXIT_USAGE, ERROR_JOB_TOO_LARGE);
+	for (uint32_t i = 0; i < directories->count; i++) {
+		buffer_fini(&storage[i].command);
+		buffer_fini(&storage[i].constraints);
+	}
 }
 
 void rpc_handle_job_pack(struct director *d, const struct rpc_request *request,
 			 const struct reply_target *reply)
 {
 	struct job_pack_request args;
-	struct result_source source;
+	struct directories directories;
 	AUTO_JOB_VIEW view = {0};
 
 	if (!DECODE_OR_REFUSE(d, request, reply, job_pack_request_decode, &args))
@@ -176,13 +200,15 @@ void rpc_handle_job_pack(struct director *d, const struct rpc_request *request,
 	    !authorize_own_job(d, &view.job, reply))
 		return;
 	const struct owner owner = OWNER_OF(d->map, &view.job);
-	const char *conflict = find_source(d, &view.job, args.step, &source);
+	const char *conflict = choose_directories(d, &view.job, args.step, &directories);
 	const struct submit_origin origin = {
 		.author_uid = request->uid,
 		.digest = idempotency_digest(request->arguments, request->uid),
 		.reply = *reply,
 		.is_packing_job = true};
 
+	if (!conflict)
+		conflict = check_workers(d, &directories);
 	if (!owner_is_caller(&owner, &reply->caller))
 		reply_refuse(d, reply, EXIT_DENIED,
 			     "only its owner can fetch files from a job's directory; `witan job "
@@ -190,5 +216,5 @@ void rpc_handle_job_pack(struct director *d, const struct rpc_request *request,
 	else if (conflict)
 		reply_conflict(d, reply, conflict);
 	else
-		submit_packing_job(d, &view.job, &source, &args, &origin);
+		submit_packing_job(d, &view.job, &directories, &args, &origin);
 }

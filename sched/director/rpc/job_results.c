@@ -43,7 +43,7 @@ static void add_job(const struct director *d, struct results_page *page, const s
 	struct result_source *source = &page->sources[page->count];
 
 	if (page->directory == DIRECTORY_NONE && page->receipt != 0) {
-		page->directory = job_directories_find(d, job, &(struct result_source){0});
+		page->directory = job_directories_find(d, job);
 		page->directory_index = page->directory != DIRECTORY_NONE ? job->array_index : 0;
 	}
 	page->count += result_sources_list(job, source);

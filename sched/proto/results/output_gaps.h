@@ -33,6 +33,12 @@ struct output_gaps {
 		unwritten; /* like `missing`, but only what this attempt has written is a match */
 };
 
+/* Whether a required path is missing or unwritten. */
+static inline bool output_gaps_have_path(struct output_gaps gaps)
+{
+	return gaps.missing.len > 0 || gaps.unwritten.len > 0;
+}
+
 #define FIELDS_OUTPUT_GAPS(member)                                                                 \
 	FIELD_BIN(member.missing, PATTERN_SET_SIZE_MAX), FIELD_BOOL(member.is_incomplete)
 #define FIELDS_OUTPUT_WRITES(member)                                                               \

@@ -14,7 +14,8 @@ CODEC_TABLE(result_check, result_check,
 	    FIELD_BOOL(is_input),
 	    FIELDS_IF_SET(FIELD_BOOL(is_unpacked), FIELD_BOOL(unused)),
 	    FIELDS_IF_SET(FIELD_BOOL(was_received)),
-	    FIELDS_IF_SET(FIELD_BOOL(is_output)));
+	    FIELDS_IF_SET(FIELD_BOOL(is_output)),
+	    FIELDS_IF_SET(FIELD_BOOL(is_directory)));
 
 CODEC(result_checks,
       FIELDS_FENCE(fence),

@@ -43,6 +43,7 @@ struct result_check {
 	bool unused;
 	bool was_received; /* from the worker: a client or dependent has read all of it */
 	bool is_output; /* it is about output that an acknowledgement has told the worker to keep */
+	bool is_directory; /* it is about a cached directory; an answer names those that are to go */
 };
 
 struct result_checks {

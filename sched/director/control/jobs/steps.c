@@ -92,8 +92,6 @@ bool steps_workdir_is_obsolete(const struct director *d, struct attempt run, str
 	*known = !entry || job_entry_is_committed(entry);
 	if (!entry || !*known || txn_read_job(d, entry, &job) != OK)
 		return *known;
-	if (!job_has_shared_workdir(&job))
-		return !job_directories_is_wanted(d, &job, run.number);
 	return !may_run_again(d, entry) || !id_equal(job.workdir_worker, node) ||
 	       job.workdir_attempt != run.number;
 }

@@ -6,6 +6,7 @@
 #include "sched/director/control/results/file_need.h"
 #include "sched/director/control/role/schema_upgrade.h"
 #include "sched/director/control/txn.h"
+#include "sched/job/launch.h"
 
 /* Only so many elements of an array keep their directories: the first that fail. */
 #define ARRAY_DIRECTORIES_MAX 10u
@@ -19,14 +20,19 @@ static bool has_many_failed_siblings(const struct director *d, const struct job 
 	       array->ended[ELEMENT_FAILED].count + array->progress.failed >= ARRAY_DIRECTORIES_MAX;
 }
 
-/* Of several steps or tasks, none can tell that the job has missed a path. */
-bool job_directories_may_keep(const struct director *d, const struct job *job)
+static bool has_private_workdir(const struct job *job, uint32_t step)
+{
+	return !job_has_shared_workdir(job) || job_step_has_own_placement(job, step);
+}
+
+/* A step or task cannot tell whether another writes the path, so it keeps its directory in any case. */
+bool job_directories_may_keep(const struct director *d, const struct job *job, uint32_t step)
 {
 	if (job->spec.exec_options.files.download.len == 0 || job->spec.directory[0] != '\0')
 		return false;
-	if (job_spec_step_count(&job->spec) > 1 || schema_upgrade_committed(d) < SCHEMA_DIRECTORIES)
+	if (!has_private_workdir(job, step) || schema_upgrade_committed(d) < SCHEMA_DIRECTORIES)
 		return false;
-	return !job_spec_is_exec(&job->spec) && !has_many_failed_siblings(d, job);
+	return !launch_is_packing_job(&job->spec) && !has_many_failed_siblings(d, job);
 }
 
 static struct result_source shared_workdir(const struct job *job)
@@ -41,7 +47,7 @@ static bool has_run_in_shared_workdir(const struct job *job, uint32_t step)
 	const struct step_result result = step_results_at(job->step_results, step);
 
 	return job->spec.directory[0] == '\0' && job->workdir_attempt != 0 &&
-	       result.attempt >= job->workdir_attempt &&
+	       !has_private_workdir(job, step) && result.attempt >= job->workdir_attempt &&
 	       id_equal(result.worker, job->workdir_worker);
 }
 
@@ -79,69 +85,61 @@ void job_directories_record_report(const struct director *d, struct job *job,
 {
 	if (unpacked_files_count(&job->results.unpacked) > 0 && report->results_bytes > 0)
 		forget_packed_steps(job, report->attempt.step);
-	if (report->gaps.missing.len == 0 && report->gaps.unwritten.len == 0)
+	if (!output_gaps_have_path(report->gaps) || !has_private_workdir(job, report->attempt.step))
 		return;
 	if (report->unpacked_directory.len > 0 || job->checkpoint.attempt == report->attempt.number)
 		return;
-	if (job_state_is_ended(job->state) && job_directories_may_keep(d, job))
-		job->results.directory_attempt = report->attempt.number;
+	job->results.directory_attempt =
+		job_directories_may_keep(d, job, report->attempt.step) ? report->attempt.number : 0;
 }
 
-static bool is_cached(const struct job *job)
-{
-	return job->results.directory_attempt != 0 &&
-	       job->results.directory_attempt == job->attempt && !id_is_none(job->worker);
-}
+/* --- Finding --- */
 
-bool job_directories_is_wanted(const struct director *d, const struct job *job, uint32_t attempt)
-{
-	if (job->attempt != attempt)
-		return false;
-	if (job_state_is_assigned(job->state))
-		return true; /* its report is on the way */
-	return job_directories_find(d, job, &(struct result_source){0}) != DIRECTORY_NONE;
-}
-
-/* For a job with several steps. */
+/* Where the step has last run. The worker is id_none if it has not. */
 static struct result_source directory_of_step(const struct job *job, uint32_t step)
 {
-	const struct step_result result = step_results_at(job->step_results, step);
-
+	if (!job_has_shared_workdir(job))
+		return (struct result_source){.attempt = {job->id, 0, job->attempt},
+					      .worker = job->worker};
 	if (has_run_in_shared_workdir(job, step))
 		return shared_workdir(job);
+	const struct step_result result = step_results_at(job->step_results, step);
+
 	return (struct result_source){.attempt = {job->id, step, result.attempt},
 				      .worker = result.worker};
 }
 
-/* Returns how many directories have unpacked files of the steps, and sets `last` to one of them. */
-static uint32_t count_unpacked(const struct job *job, struct result_source *last)
+static bool is_cached(const struct job *job, uint32_t step)
 {
-	uint32_t private_count = 0;
-	bool has_shared = false;
-
-	for (uint32_t i = 0; i < job_spec_step_count(&job->spec); i++) {
-		if (!unpacked_files_include(&job->results.unpacked, i) ||
-		    id_is_none(step_results_at(job->step_results, i).worker))
-			continue;
-		*last = directory_of_step(job, i);
-		if (last->attempt.step == STEP_OF_SHARED_WORKDIR)
-			has_shared = true;
-		else
-			private_count++;
-	}
-	return private_count + has_shared;
+	if (job->results.directory_attempt == 0 || job_succeeded(job))
+		return false;
+	if (!job_has_shared_workdir(job))
+		return job->results.directory_attempt == job->attempt && !id_is_none(job->worker);
+	return job_step_has_own_placement(job, step) &&
+	       step_results_at(job->step_results, step).has_missed_path;
 }
 
-static enum job_directory find_unpacked(const struct job *job, struct result_source *out)
+bool job_directories_is_wanted(const struct director *d, struct attempt attempt)
 {
-	/* The directory may lack the results of attempts before a checkpoint. */
-	if (job_spec_step_count(&job->spec) == 1)
-		return job->checkpoint.attempt == 0 ? DIRECTORY_UNPACKED : DIRECTORY_KEPT;
-	return count_unpacked(job, out) > 0 ? DIRECTORY_KEPT : DIRECTORY_NONE;
+	const struct job_entry *entry = job_index_find(&d->jobs, attempt.job);
+	struct job job;
+
+	if (!entry)
+		return false;
+	const struct job_entry *step = job_index_find_step(&d->jobs, attempt);
+
+	if (attempt_equal(job_entry_attempt(step), attempt) && job_state_is_assigned(step->state))
+		return true; /* its report is on the way */
+	if (!job_entry_is_committed(entry) || txn_read_job(d, entry, &job) != OK)
+		return true;
+	if (entry->ended && results_fate(d, entry) == RESULTS_DELETED)
+		return false;
+	return attempt.step < job_spec_step_count(&job.spec) && is_cached(&job, attempt.step) &&
+	       attempt_equal(directory_of_step(&job, attempt.step).attempt, attempt);
 }
 
 /* It stays for `job retry`, until the job is archived or cancelled. */
-static bool has_shared_workdir(const struct job *job)
+static bool keeps_shared_workdir(const struct job *job)
 {
 	if (job->state != JOB_FAILED && job->state != JOB_ABORTED)
 		return false;
@@ -149,68 +147,96 @@ static bool has_shared_workdir(const struct job *job)
 	       job_workdir_exists(job);
 }
 
-enum job_directory job_directories_find(const struct director *d, const struct job *job,
-					struct result_source *out)
+/* NULL if the job cannot have left a directory. */
+static const struct job_entry *find_entry(const struct director *d, const struct job *job)
 {
-	if (unpacked_files_count(&job->results.unpacked) == 0 && !is_cached(job) &&
-	    !has_shared_workdir(job))
-		return DIRECTORY_NONE;
+	if (unpacked_files_count(&job->results.unpacked) == 0 &&
+	    job->results.directory_attempt == 0 && !keeps_shared_workdir(job))
+		return NULL;
 	const struct job_entry *entry = job_index_find(&d->jobs, job->id);
 
-	if (schema_upgrade_committed(d) < SCHEMA_DIRECTORIES)
-		return DIRECTORY_NONE;
 	if (!entry || !entry->ended || results_fate(d, entry) == RESULTS_DELETED)
-		return DIRECTORY_NONE;
-	*out = (struct result_source){.attempt = {job->id, 0, job->attempt}, .worker = job->worker};
-	if (is_cached(job))
-		return DIRECTORY_KEPT;
-	const enum job_directory unpacked =
-		file_is_needed(d, entry, FILE_UNPACKED) ? find_unpacked(job, out) : DIRECTORY_NONE;
-
-	if (unpacked != DIRECTORY_NONE)
-		return unpacked;
-	if (!has_shared_workdir(job))
-		return DIRECTORY_NONE;
-	*out = shared_workdir(job);
-	return DIRECTORY_KEPT;
-}
-
-bool job_directories_are_several(const struct director *d, const struct job *job)
-{
-	const struct job_entry *entry = job_index_find(&d->jobs, job->id);
-
-	return entry && file_is_needed(d, entry, FILE_UNPACKED) &&
-	       count_unpacked(job, &(struct result_source){0}) > 1;
+		return NULL;
+	return schema_upgrade_committed(d) >= SCHEMA_DIRECTORIES ? entry : NULL;
 }
 
 bool job_directories_find_step(const struct director *d, const struct job *job, uint32_t step,
 			       struct result_source *out)
 {
-	if (job_directories_find(d, job, out) == DIRECTORY_NONE)
+	const struct job_entry *entry = find_entry(d, job);
+
+	if (!entry)
 		return false;
-	if (job_spec_step_count(&job->spec) == 1)
-		return true;
+	const bool has_unpacked = file_is_needed(d, entry, FILE_UNPACKED);
+
 	*out = directory_of_step(job, step);
-	if (!has_run_in_shared_workdir(job, step))
-		return unpacked_files_include(&job->results.unpacked, step);
-	return has_shared_workdir(job) || has_unpacked_in_shared_workdir(job);
+	if (id_is_none(out->worker))
+		return false;
+	if (out->attempt.step == STEP_OF_SHARED_WORKDIR)
+		return keeps_shared_workdir(job) ||
+		       (has_unpacked && has_unpacked_in_shared_workdir(job));
+	return is_cached(job, step) ||
+	       (has_unpacked && unpacked_files_include(&job->results.unpacked, step));
+}
+
+uint32_t job_directories_list(const struct director *d, const struct job *job,
+			      struct result_source out[STEPS_MAX])
+{
+	bool has_shared = false;
+	uint32_t count = 0;
+
+	if (!find_entry(d, job))
+		return 0;
+	for (uint32_t step = 0; step < job_spec_step_count(&job->spec); step++) {
+		const bool is_shared = has_run_in_shared_workdir(job, step);
+
+		if ((is_shared && has_shared) ||
+		    !job_directories_find_step(d, job, step, &out[count]))
+			continue;
+		has_shared = has_shared || is_shared;
+		count++;
+	}
+	return count;
+}
+
+enum job_directory job_directories_find(const struct director *d, const struct job *job)
+{
+	struct result_source sources[STEPS_MAX];
+
+	if (job_directories_list(d, job, sources) == 0)
+		return DIRECTORY_NONE;
+	/* Otherwise the directory may lack the results of other steps or earlier attempts. */
+	const bool has_all_results = !job_has_shared_workdir(job) && job->checkpoint.attempt == 0;
+
+	return has_all_results && !is_cached(job, 0) ? DIRECTORY_UNPACKED : DIRECTORY_KEPT;
 }
 
 void job_directories_describe(const struct director *d, const struct job *job, char *text,
 			      size_t size)
 {
-	const struct job_entry *entry = job_index_find(&d->jobs, job->id);
-	struct result_source source;
+	const struct job_entry *entry = find_entry(d, job);
+	const struct worker_entry *first = NULL;
+	struct result_source sources[STEPS_MAX];
 	char name[NAME_MAX_LEN + 1];
+	bool has_other_workers = false;
 
 	if (!entry || job->spec.exec_options.files.download.len == 0 ||
 	    file_is_needed(d, entry, FILE_UNPACKED))
 		return;
-	if (job_directories_find(d, job, &source) == DIRECTORY_NONE ||
-	    worker_table_is_removed(&d->workers, source.worker))
+	const uint32_t count = job_directories_list(d, job, sources);
+
+	for (uint32_t i = 0; i < count; i++) {
+		if (worker_table_is_removed(&d->workers, sources[i].worker))
+			continue;
+		if (!first)
+			first = worker_table_find(&d->workers, sources[i].worker);
+		else if (!id_equal(first->id, sources[i].worker))
+			has_other_workers = true;
+	}
+	if (!first)
 		return;
-	worker_entry_name(worker_table_find(&d->workers, source.worker), name);
 	text_append(text, size,
-		    "%sits directory may still be cached on %s, for: witan job fetch ID PATH",
-		    text[0] ? "; " : "", name);
+		    "%sits %s may still be cached on %s%s, for: witan job fetch ID PATH",
+		    text[0] ? "; " : "", count > 1 ? "directories" : "directory",
+		    worker_entry_name(first, name), has_other_workers ? " and other workers" : "");
 }

@@ -1,7 +1,8 @@
 /* The directories that ended jobs leave on their workers, for packing jobs (rpc/job_pack.c).
  * One whose files could not be packed is needed (file_need.h). Any other that steps share stays while
- * the job can be retried (sched/worker/workdir_table.h). One whose job has missed a path is cache:
- * its worker evicts it without telling the director, so the record only says that it may exist. */
+ * the job can be retried (sched/worker/workdir_table.h). One whose attempt has missed a path is cache,
+ * unless the job succeeds. Its worker evicts it without telling the director, so the record only says
+ * that it may exist. */
 #pragma once
 
 #include "sched/api/files.h"
@@ -12,21 +13,21 @@
 
 struct director;
 
-/* Whether the attempt that is being assigned is to keep its directory if it misses a path. */
-bool job_directories_may_keep(const struct director *d, const struct job *job);
-/* Call once the report has been applied to `job`. */
+/* Whether an attempt of the step is to keep its directory if it misses a path. */
+bool job_directories_may_keep(const struct director *d, const struct job *job, uint32_t step);
+/* Call once the report has been applied to `job`. For a task, the order does not matter. */
 void job_directories_record_report(const struct director *d, struct job *job,
 				   const struct attempt_report *report);
-/* For the worker's question about the directory that it has cached for a job with one step. */
-bool job_directories_is_wanted(const struct director *d, const struct job *job, uint32_t attempt);
-/* Sets the attempt and the worker of `out`, unless the job has left no directory. */
-enum job_directory job_directories_find(const struct director *d, const struct job *job,
-					struct result_source *out);
-/* Whether the files of its steps stay unpacked in several directories, so that a fetch must choose. */
-bool job_directories_are_several(const struct director *d, const struct job *job);
-/* As job_directories_find(), for the directory in which `step` has run. */
+/* For a worker's question about a directory that it has cached. */
+bool job_directories_is_wanted(const struct director *d, struct attempt attempt);
+/* Sets the attempt and the worker of each directory, in the order of the steps. Returns their number. */
+uint32_t job_directories_list(const struct director *d, const struct job *job,
+			      struct result_source out[STEPS_MAX]);
+/* The one in which `step` has run. Returns false if that is not among them. */
 bool job_directories_find_step(const struct director *d, const struct job *job, uint32_t step,
 			       struct result_source *out);
+/* What a packing job could get from them. */
+enum job_directory job_directories_find(const struct director *d, const struct job *job);
 /* For `job show`: append to `text` where a directory that is only cache may be. */
 void job_directories_describe(const struct director *d, const struct job *job, char *text,
 			      size_t size);

@@ -294,6 +294,14 @@ static enum result_state check_output(const struct director *d, const struct res
 	return !is_replaced && file_is_needed(d, entry, FILE_OUTPUT) ? check->state : RESULT_CACHE;
 }
 
+static enum result_state check_file(struct director *d, const struct worker_entry *worker,
+				    const struct result_check *check)
+{
+	if (check->is_directory)
+		return job_directories_is_wanted(d, check->attempt) ? check->state : RESULT_NONE;
+	return check->is_output ? check_output(d, check) : check_archive(d, worker, check);
+}
+
 static void send_states(struct director *d, const struct worker_entry *worker,
 			struct result_checks *states)
 {
@@ -338,10 +346,9 @@ void result_retention_handle_checks(struct director *d, const struct event *even
 	for (uint32_t i = 0; i < checks.count; i++) {
 		const struct result_check *check = &checks.items[i];
 		struct result_check next = {.attempt = check->attempt,
-					    .state = check->is_output
-							     ? check_output(d, check)
-							     : check_archive(d, worker, check),
-					    .is_output = check->is_output};
+					    .state = check_file(d, worker, check),
+					    .is_output = check->is_output,
+					    .is_directory = check->is_directory};
 
 		log_if_expired(d, check, next.state);
 		if (next.state == RESULT_NEEDED && check->was_received)
@@ -702,13 +709,10 @@ static const char *describe_term(const struct director *d, const struct job_entr
 
 static const char *describe_fetch(const struct director *d, const struct job *job)
 {
-	const enum job_directory directory =
-		job_directories_find(d, job, &(struct result_source){0});
+	const enum job_directory directory = job_directories_find(d, job);
 
 	if (directory == DIRECTORY_NONE)
 		return "";
-	if (job_directories_are_several(d, job))
-		return "their owner can use job fetch ID PATH --step STEP for each step, or ";
 	return directory == DIRECTORY_UNPACKED ? "their owner can use job fetch ID, or "
 					       : "their owner can use job fetch ID PATH, or ";
 }

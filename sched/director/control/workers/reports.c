@@ -16,6 +16,7 @@
 #include "sched/director/control/queue/given_back.h"
 #include "sched/director/control/queue/retry_waits.h"
 #include "sched/director/control/results/checkpoints.h"
+#include "sched/director/control/results/job_directories.h"
 #include "sched/director/control/results/result_copies.h"
 #include "sched/director/control/results/result_quota.h"
 #include "sched/director/control/results/result_retention.h"
@@ -117,6 +118,7 @@ static void record_task_results(struct director *d, struct job_entry *root, stru
 {
 	for (uint32_t i = 0; i < count; i++) {
 		result_retention_record_report(job, &reports[i]);
+		job_directories_record_report(d, job, &reports[i]);
 		result_quota_add_report(d, job, peers[i].id, &reports[i]);
 		record_output(d, job, peers[i].id, &reports[i]);
 	}
@@ -202,6 +204,7 @@ static void record_drained(struct director *d, struct job_entry *entry,
 	if (started) {
 		job_attempts_count_loss(d, &job, ATTEMPT_DRAINED);
 		job_mark_drained(&job, report, reason, txn_stamp(d), &d->scratch.step_results);
+		job_directories_record_report(d, &job, report);
 	} else {
 		job_requeue(&job, reason);
 	}

@@ -86,8 +86,11 @@ static void build_assignment(struct director *d, const struct worker_entry *work
 	    slurm_invocation_parse(step.command).role != SLURM_ROLE_NONE)
 		launch_add(&variables, SLURM_TIMEOUT_VARIABLE "=%" PRIu64,
 			   job->spec.timeout_ms / 1000);
-	if (job_directories_may_keep(d, job))
+	if (job_directories_may_keep(d, job, job->step))
 		launch_add(&variables, KEEP_VARIABLE "=1");
+	if (launch_is_packing_job(&job->spec))
+		launch_add(&variables, SOURCE_VARIABLE "=%.*s",
+			   BYTES_ARG(launch_packing_source(step.command)));
 	task_environment_add(nodes, job, task_port_seed(d, job, job->attempt), &variables);
 	*assignment = (struct assignment){
 		.fence = d->fence,
