@@ -166,6 +166,7 @@ static struct step_result step_result_of(const struct job *job, const struct att
 	if (job->tracks_results && job->is_step_view && !job_step_has_own_placement(job, job->step))
 		result.last_attempt = job->last_attempt;
 	result.has_missed_path = output_gaps_have_path(report->gaps);
+	result.archive_is_cache = report->gaps.is_measured && report->results_bytes == 0;
 	result.saved_nothing = job->tracks_results && has_saved_nothing(report);
 	return result;
 }

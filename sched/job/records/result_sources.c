@@ -287,6 +287,13 @@ static struct id find_worker(const struct job *job, struct attempt attempt)
 	return id_none;
 }
 
+bool result_sources_is_kept(const struct job *job, const struct result_source *source)
+{
+	const struct step_result result = step_results_at(job->step_results, source->attempt.step);
+
+	return source->was_lost || !(result.saved_nothing || result.archive_is_cache);
+}
+
 bool result_sources_include(const struct job *job, struct attempt attempt, struct id worker)
 {
 	return !id_is_none(worker) && id_equal(find_worker(job, attempt), worker);

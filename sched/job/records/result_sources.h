@@ -43,3 +43,5 @@ bool result_sources_await_attempt(const struct job *job);
 bool result_sources_include(const struct job *job, struct attempt attempt, struct id worker);
 /* Whether the attempt's archive is part of the results, or can be once the job has ended. */
 bool result_sources_may_include(const struct job *job, struct attempt attempt);
+/* False for a step or task whose worker is known to keep no archive for the owner. */
+bool result_sources_is_kept(const struct job *job, const struct result_source *source);

@@ -27,7 +27,8 @@ CODEC_TABLE(step_result, step_result,
 	    FIELDS_IF_SET(FIELD_U32(last_attempt)),
 	    FIELDS_IF_SET(FIELD_BOOL(saved_nothing)),
 	    FIELDS_IF_SET(FIELDS_OUTPUT_GAPS(gaps)),
-	    FIELDS_IF_SET(FIELD_BOOL(has_missed_path)));
+	    FIELDS_IF_SET(FIELD_BOOL(has_missed_path)),
+	    FIELDS_IF_SET(FIELD_BOOL(archive_is_cache)));
 
 /* A pending step is an empty array. */
 static struct step_result decode_result(struct unpack *u)

@@ -35,6 +35,7 @@ struct step_result {
 	bool saved_nothing; /* the job has result files, but this attempt ended before it saved them */
 	struct output_gaps gaps; /* borrows from the encoded results */
 	bool has_missed_path; /* a required one; its worker may have cached its private workdir */
+	bool archive_is_cache; /* its worker does not keep it for the owner: it is empty or released */
 };
 
 /* Encoded bytes. The first is without the bitmaps of the gaps, which job_spec_size() includes. */

@@ -15,7 +15,9 @@
 #include "sched/director/control/results/result_copies.h"
 #include "sched/director/control/results/result_quota.h"
 #include "sched/director/control/results/result_terms.h"
+#include "sched/director/control/results/result_usage.h"
 #include "sched/director/control/role/failover.h"
+#include "sched/director/control/role/schema_upgrade.h"
 #include "sched/director/control/txn.h"
 #include "sched/job/records/attempt_history.h"
 #include "sched/job/records/result_copy.h"
@@ -24,12 +26,22 @@
 
 /* For an array with more elements, every worker checks its archives instead. */
 #define NOTIFIED_ELEMENTS_MAX 64u
+/* A release beyond these is forgotten, and its archive still counts towards the quota. */
+#define WAITING_RELEASES_MAX OWNER_ATTEMPTS_MAX
+
+struct release {
+	struct attempt attempt;
+	struct id worker;
+};
 
 struct result_retention_state {
 	/* Dependents that have ended, and whose inputs are yet to be confirmed or released. A
 	 * failover forgets them, which only keeps the inputs for longer. */
 	struct id *dependents;
 	uint32_t count, capacity;
+	/* Archives that their workers have released, and whose records could not be changed yet. */
+	struct release *releases;
+	uint32_t release_count, release_capacity;
 };
 
 /* --- Records --- */
@@ -103,13 +115,6 @@ static bool may_stage(const struct director *d, const struct job_entry *entry)
 
 /* --- The workers --- */
 
-static bool has_one_source(const struct job *job)
-{
-	struct result_source sources[STEPS_MAX];
-
-	return result_sources_list(job, sources) == 1;
-}
-
 /* The state that one of an ended job's archives is to have on its worker. */
 static enum result_state wanted_state(const struct director *d, const struct job_entry *entry,
 				      struct attempt attempt, bool was_sent)
@@ -162,7 +167,8 @@ static void keep_replaced_archives(struct director *d, const struct job_entry *e
 	if (entry->has_steps && !may_have_released_source(&job, sources, count))
 		return;
 	for (uint32_t i = 0; i < count; i++)
-		if (wanted_state(d, entry, sources[i].attempt, false) == RESULT_NEEDED)
+		if (!step_results_at(job.step_results, sources[i].attempt.step).archive_is_cache &&
+		    wanted_state(d, entry, sources[i].attempt, false) == RESULT_NEEDED)
 			keep_requests_send(d, &sources[i]);
 }
 
@@ -231,8 +237,60 @@ bool result_retention_record_return(struct director *d, struct job_entry *entry,
 	return true;
 }
 
-/* A download by a client that cannot confirm counts for each archive, and for the record if that is
- * the only one. Returns the archive's next state. */
+static bool keeps_other_archive(const struct job *job, struct attempt attempt)
+{
+	struct result_source sources[STEPS_MAX];
+
+	for (uint32_t i = result_sources_list(job, sources); i-- > 0;)
+		if (!attempt_equal(sources[i].attempt, attempt) &&
+		    result_sources_is_kept(job, &sources[i]))
+			return true;
+	return false;
+}
+
+/* An admin has released the archive, or a client that cannot confirm has downloaded it. That confirms the
+ * job's results if no other archive remains. Returns false if it has to be tried again. */
+static bool record_release(struct director *d, struct release release)
+{
+	const struct attempt attempt = release.attempt;
+	struct job_entry *entry = job_index_find(&d->jobs, attempt.job);
+	struct job job;
+
+	if (!entry || !entry->ended || results_fate(d, entry) != RESULTS_UNCLAIMED)
+		return true;
+	if (!may_stage(d, entry))
+		return false;
+	if (txn_read_job(d, entry, &job) != OK ||
+	    !result_sources_include(&job, attempt, release.worker))
+		return true;
+	if (!keeps_other_archive(&job, attempt)) {
+		(void)result_retention_stage(d, entry, &job, RESULTS_CONFIRMED);
+		return true;
+	}
+	struct step_result result = step_results_at(job.step_results, attempt.step);
+
+	if (result.attempt != attempt.number || result.archive_is_cache ||
+	    !schema_upgrade_reached(d, SCHEMA_TERMS))
+		return true;
+	result.archive_is_cache = true;
+	job.step_results =
+		step_results_set(job.step_results, attempt.step, &result, &d->scratch.step_results);
+	(void)txn_stage_job(d, entry, &job);
+	return true;
+}
+
+/* A worker names a released archive only once, and often with others of the same job. */
+static void defer_release(struct director *d, struct release release)
+{
+	struct result_retention_state *state = d->result_retention;
+
+	if (state->release_count == WAITING_RELEASES_MAX)
+		return;
+	GROW(state->releases, state->release_capacity, state->release_count + 1, 16);
+	state->releases[state->release_count++] = release;
+}
+
+/* Returns the archive's next state. */
 static enum result_state check_archive(struct director *d, const struct worker_entry *worker,
 				       const struct result_check *check)
 {
@@ -256,6 +314,10 @@ static enum result_state check_archive(struct director *d, const struct worker_e
 	if (fate == RESULTS_DELETED ||
 	    (!was_sent && attempt_equal(check->attempt, job_entry_attempt(entry))))
 		return wanted_state(d, entry, check->attempt, was_sent);
+	if (was_sent && fate == RESULTS_UNCLAIMED && !may_stage(d, entry)) {
+		defer_release(d, (struct release){check->attempt, worker->id});
+		return check->state;
+	}
 	if (!job_entry_is_committed(entry) || txn_read_job(d, entry, &job) != OK)
 		return check->state;
 	if (!result_sources_include(&job, check->attempt, worker->id)) {
@@ -268,16 +330,14 @@ static enum result_state check_archive(struct director *d, const struct worker_e
 	}
 	if (fate != RESULTS_UNCLAIMED)
 		return wanted_state(d, entry, check->attempt, was_sent);
-	if (was_sent && has_one_source(&job)) {
-		if (!may_stage(d, entry))
-			return check->state;
-		(void)result_retention_stage(d, entry, &job, RESULTS_CONFIRMED);
-		return wanted_state(d, entry, check->attempt, was_sent);
-	}
+	const bool confirms = was_sent && !keeps_other_archive(&job, check->attempt);
+
+	if (was_sent)
+		(void)record_release(d, (struct release){check->attempt, worker->id});
 	const enum result_state next = wanted_state(d, entry, check->attempt, was_sent);
 
-	/* Only the worker knows of this download. */
-	return next == RESULT_NEEDED ? check->state : next;
+	/* Until the results are confirmed, only that state makes the worker ask again. */
+	return next == RESULT_NEEDED && !confirms ? check->state : next;
 }
 
 /* The record of a job with one step accounts only for the last attempt's output. */
@@ -596,11 +656,17 @@ void result_retention_turn(struct director *d)
 		if (!release_inputs(d, state->dependents[i]))
 			state->dependents[kept++] = state->dependents[i];
 	state->count = kept;
+	kept = 0;
+	for (uint32_t i = 0; i < state->release_count; i++)
+		if (!record_release(d, state->releases[i]))
+			state->releases[kept++] = state->releases[i];
+	state->release_count = kept;
 }
 
 static void result_retention_fini(struct director *d)
 {
 	free(d->result_retention->dependents);
+	free(d->result_retention->releases);
 }
 
 /* --- Reporting --- */
@@ -636,7 +702,10 @@ static void add_archive(const struct director *d, const struct job_entry *entry,
 	const bool has_copy = result_copy_find(d->map, attempt, &copy) &&
 			      (entry->has_copy || copy.is_spare) && copy.needed &&
 			      copy_state_is_stored(copy.state);
-	const bool has_original = !has_copy || (entry->replicate && copy.state != COPY_REPLICATED);
+	const struct worker_entry *holder = worker_table_find(&d->workers, worker);
+	/* Beside a copy, an original counts only while its worker is there and has to keep it. */
+	const bool has_original = !has_copy || (holder && worker_entry_is_attached(holder) &&
+						file_is_needed(d, entry, FILE_RESULTS));
 
 	places->has_schedulers = places->has_schedulers || has_copy;
 	if (!has_original || id_is_none(worker))

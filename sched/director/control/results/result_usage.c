@@ -124,7 +124,7 @@ static void add_results(struct result_usage *usage, const struct director *d,
 	if (txn_read_job(d, entry, &job) != OK)
 		return;
 	for (uint32_t i = result_sources_list(&job, sources); i-- > 0;)
-		if (!step_results_at(job.step_results, sources[i].attempt.step).saved_nothing)
+		if (result_sources_is_kept(&job, &sources[i]))
 			add_archive(usage, d, entry, sources[i].worker);
 }
 
