@@ -186,7 +186,7 @@
 	  "a connection, reboot or key rotation makes no progress", \
 	  "see the log of the node that it waits for, and run `witan doctor` there", .after_s = 45) \
 	X(PROBLEM_RESULTS_FULL, "results-full", DIRECTOR, WARNING, \
-	  "jobs that save results wait for room", \
+	  "jobs that save results wait for room, or soon will", \
 	  "fetch or delete results, or archive failed jobs with checkpoints: see `witan node " \
 	  "results NODE`") \
 	X(PROBLEM_CHECKPOINT_UNSTORED, "checkpoint-unstored", DIRECTOR, WARNING, \

@@ -4,6 +4,7 @@
 #include "sched/director/control/context.h"
 #include "sched/director/control/queue/queue_problems.h"
 #include "sched/director/control/results/checkpoint_problems.h"
+#include "sched/director/control/results/result_quota.h"
 #include "sched/director/control/results/spare_copies.h"
 #include "sched/director/control/services/calendar_problems.h"
 #include "sched/director/control/services/service_failures.h"
@@ -22,6 +23,7 @@ void director_list_problems(const struct director *d, struct problem_list *list)
 	key_rotation_list_problems(d, list);
 	window_problems_list(d, list);
 	queue_problems_list(d, list);
+	result_quota_list_problems(d, list); /* after the queue's */
 	checkpoint_problems_list(d, list);
 	spare_copies_list_problems(d, list);
 	calendar_problems_list(d, list);

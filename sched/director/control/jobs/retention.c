@@ -139,7 +139,7 @@ static void retry_evictions(struct director *d, enum history_class history_class
 
 static bool is_nearly_full(const struct director *d)
 {
-	return kv_size(d->map) > d->config.state_max / 4 * 3;
+	return retention_is_nearly_full(kv_size(d->map), d->config.state_max);
 }
 
 /* The records of large jobs could fill the state long before their number reaches its limit. */

@@ -4,10 +4,13 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "core/base/grow.h"
 #include "core/base/minmax.h"
+#include "sched/auth/owner.h"
 #include "sched/director/control/context.h"
+#include "sched/director/control/jobs/retention.h"
 #include "sched/director/control/results/file_need.h"
 #include "sched/director/control/results/result_usage.h"
 #include "sched/director/control/results/unread_output.h"
@@ -46,6 +49,8 @@
 struct result_quota_state {
 	/* As of the last check, plus the reports since. It may be too high. */
 	struct result_usage usage;
+	/* As of the last check. Those for records have no worker. */
+	struct full_quotas nearly_full;
 	bool is_outdated;          /* a job with files has changed since */
 	bool lacks_output_records; /* some array's flow does */
 	uint64_t checked_us, next_array_check_us;
@@ -228,18 +233,17 @@ static struct record_tally count_needed_records(const struct director *d, enum f
 	return tally;
 }
 
-static bool exceeds_shared_quota(const struct director *d, uint64_t record_bytes)
+static bool exceeds_shared_quota(const struct director *d, uint64_t state_max,
+				 uint64_t record_bytes)
 {
-	const uint64_t state_max = d->config.state_max;
-
 	return kv_size(d->map) > state_max - state_max / STATE_PER_RESERVE &&
 	       record_bytes >= state_max / ROOM_PER_OWNER;
 }
 
-static void keep_full_owners(const struct director *d, struct record_tally *tally)
+static void keep_full_owners(const struct director *d, uint64_t state_max,
+			     struct record_tally *tally)
 {
-	const uint64_t state_max = d->config.state_max;
-	const bool are_all_full = exceeds_shared_quota(d, tally->bytes);
+	const bool are_all_full = exceeds_shared_quota(d, state_max, tally->bytes);
 	uint32_t kept = 0;
 
 	for (uint32_t i = 0; i < tally->count; i++) {
@@ -260,7 +264,7 @@ static void find_full_records(struct director *d, bool is_state_nearly_full)
 
 	if (is_state_nearly_full)
 		full = count_needed_records(d, FILE_RESULTS);
-	keep_full_owners(d, &full);
+	keep_full_owners(d, d->config.state_max, &full);
 	bool has_changed = full.count != table->full_record_count;
 
 	for (uint32_t i = 0; i < full.count && !has_changed; i++)
@@ -272,10 +276,10 @@ static void find_full_records(struct director *d, bool is_state_nearly_full)
 		table->version++;
 }
 
-static bool fills_output_records(const struct director *d, const struct record_tally *tally,
+static bool fills_output_records(uint64_t state_max, const struct record_tally *tally,
 				 uint32_t owner_hash)
 {
-	const uint64_t bytes_max = d->config.state_max / 100 * OUTPUT_RECORDS_PERCENT;
+	const uint64_t bytes_max = state_max / 100 * OUTPUT_RECORDS_PERCENT;
 
 	for (uint32_t i = 0; i < tally->count && tally->bytes >= bytes_max; i++)
 		if (tally->owners[i].owner_hash == owner_hash)
@@ -300,13 +304,118 @@ static void find_output_needs(struct director *d)
 			is_counted = true;
 		}
 		const bool lacks_records =
-			needs_room && fills_output_records(d, &records, array->owner_hash);
+			needs_room &&
+			fills_output_records(d->config.state_max, &records, array->owner_hash);
 
 		set_output_needs(d, array->entry->flow, needs_room, lacks_records);
 		any_lacks_records = any_lacks_records || lacks_records;
 	}
 	d->result_quota->lacks_output_records = any_lacks_records;
 	free(records.owners);
+}
+
+/* --- Warnings --- */
+
+static void add_record_warning(struct full_quotas *list, uint32_t owner_hash,
+			       enum result_shortage shortage)
+{
+	GROW(list->items, list->capacity, list->count + 1, 8);
+	list->items[list->count++] =
+		(struct full_quota){.owner_hash = owner_hash, .shortage = shortage};
+}
+
+/* These are the quotas that would be full in a smaller state. */
+static void list_nearly_full_records(const struct director *d, struct full_quotas *out)
+{
+	const uint64_t state_max = d->config.state_max / 100 * QUOTA_WARNING_PERCENT;
+	struct record_tally results = {0}, output = {0};
+
+	if (retention_is_nearly_full(kv_size(d->map), state_max))
+		results = count_needed_records(d, FILE_RESULTS);
+	keep_full_owners(d, state_max, &results);
+	for (uint32_t i = 0; i < results.count; i++)
+		add_record_warning(out, results.owners[i].owner_hash, SHORTAGE_RECORDS);
+	if (kv_size(d->map) >= state_max / 100 * OUTPUT_RECORDS_PERCENT)
+		output = count_needed_records(d, FILE_OUTPUT);
+	for (uint32_t i = 0; i < output.count; i++)
+		if (fills_output_records(state_max, &output, output.owners[i].owner_hash))
+			add_record_warning(out, output.owners[i].owner_hash,
+					   SHORTAGE_OUTPUT_RECORDS);
+	free(results.owners);
+	free(output.owners);
+}
+
+static void find_nearly_full(struct director *d)
+{
+	struct result_quota_state *state = d->result_quota;
+
+	state->nearly_full.count = 0;
+	if (state->usage.count == 0)
+		return;
+	for (uint32_t i = 0; i < d->workers.count; i++)
+		result_usage_list_nearly_full(&state->usage, d->workers.entries[i],
+					      &state->nearly_full);
+	list_nearly_full_records(d, &state->nearly_full);
+}
+
+/* Returns false if the owner has no job any more. */
+static bool find_owner_name(const struct director *d, uint32_t owner_hash, struct owner_text *out)
+{
+	struct job job;
+
+	for (uint32_t i = 0; i < d->jobs.order.count; i++) {
+		const struct job_entry *entry = d->jobs.order.slots[i].entry;
+
+		if (!entry || entry->owner_hash != owner_hash || txn_read_job(d, entry, &job) != OK)
+			continue;
+		const struct owner owner = OWNER_OF(d->map, &job);
+
+		*out = owner_text(d->map, &owner);
+		return true;
+	}
+	return false;
+}
+
+static bool is_listed(const struct problem_list *list, const char *owner)
+{
+	for (uint32_t i = 0; i < list->count; i++)
+		if (list->items[i].kind == PROBLEM_RESULTS_FULL &&
+		    strcmp(list->items[i].subject, owner) == 0)
+			return true;
+	return false;
+}
+
+static bool is_first_of_owner(const struct full_quotas *quotas, uint32_t index)
+{
+	for (uint32_t i = 0; i < index; i++)
+		if (quotas->items[i].owner_hash == quotas->items[index].owner_hash)
+			return false;
+	return true;
+}
+
+void result_quota_list_problems(const struct director *d, struct problem_list *list)
+{
+	const struct full_quotas *quotas = &d->result_quota->nearly_full;
+
+	for (uint32_t i = 0; i < quotas->count; i++) {
+		const struct full_quota *quota = &quotas->items[i];
+		const struct worker_entry *worker = worker_table_find(&d->workers, quota->worker);
+		const bool is_output = quota->shortage == SHORTAGE_NONE ||
+				       quota->shortage == SHORTAGE_OUTPUT_RECORDS;
+		char place[NAME_MAX_LEN + 1] = "the cluster state";
+		struct owner_text owner;
+
+		if (!is_first_of_owner(quotas, i) ||
+		    !find_owner_name(d, quota->owner_hash, &owner) || is_listed(list, owner.s))
+			continue;
+		if (worker)
+			worker_entry_name(worker, place);
+		problem_add(list, PROBLEM_RESULTS_FULL, owner.s,
+			    "the owner's quota for %s %s %s is at least %u%% full, and new jobs "
+			    "wait once it is full; %s",
+			    is_output ? "arrays' unread output" : "results", worker ? "on" : "in",
+			    place, QUOTA_WARNING_PERCENT, is_output ? OUTPUT_REMEDY : REMEDY);
+	}
 }
 
 /* --- Waiting --- */
@@ -435,7 +544,7 @@ static bool is_state_filled_by_arrays(const struct director *d, const struct rec
 		if (arrays->owners[i].owner_hash == full->owner_hash &&
 		    arrays->owners[i].bytes >= full->bytes_max)
 			return true;
-	return exceeds_shared_quota(d, arrays->bytes);
+	return exceeds_shared_quota(d, d->config.state_max, arrays->bytes);
 }
 
 /* A worker that is out of service may return, and the array then continues there. */
@@ -447,7 +556,7 @@ static bool would_wait_forever(const struct director *d, const struct array_usag
 	uint32_t usable = 0;
 
 	if (flow->lacks_output_records)
-		return fills_output_records(d, &arrays->output_records,
+		return fills_output_records(d->config.state_max, &arrays->output_records,
 					    flow->submitter->owner->key_hash);
 	if ((flow->job_class->required_capabilities & NEEDS_RESULT_ROOM) &&
 	    is_state_filled_by_arrays(d, &arrays->records, flow))
@@ -539,6 +648,13 @@ static void fail_blocked_arrays(struct director *d)
 
 /* --- Turns --- */
 
+/* A term may end without any change to a job. */
+static bool needs_check(const struct director *d)
+{
+	return has_shortage(d) || d->result_quota->is_outdated ||
+	       d->result_quota->nearly_full.count > 0;
+}
+
 static uint64_t next_check_us(const struct director *d)
 {
 	const struct result_quota_state *state = d->result_quota;
@@ -552,7 +668,7 @@ void result_quota_turn(struct director *d, bool is_state_nearly_full)
 {
 	struct result_quota_state *state = d->result_quota;
 
-	if (!is_state_nearly_full && !has_shortage(d) && !state->is_outdated)
+	if (!is_state_nearly_full && !needs_check(d))
 		return;
 	if (d->now_us < next_check_us(d) && kv_size(d->map) < state->next_check_size)
 		return;
@@ -561,6 +677,7 @@ void result_quota_turn(struct director *d, bool is_state_nearly_full)
 	find_full_records(d, is_state_nearly_full);
 	count_usage(d);
 	find_output_needs(d);
+	find_nearly_full(d);
 	if (has_shortage(d) && d->now_us >= state->next_array_check_us) {
 		state->next_array_check_us = d->now_us + PAUSE_US;
 		fail_blocked_arrays(d);
@@ -569,7 +686,7 @@ void result_quota_turn(struct director *d, bool is_state_nearly_full)
 
 uint64_t result_quota_deadline_us(const struct director *d)
 {
-	return has_shortage(d) || d->result_quota->is_outdated ? next_check_us(d) : UINT64_MAX;
+	return needs_check(d) ? next_check_us(d) : UINT64_MAX;
 }
 
 bool result_quota_may_have_shortage(const struct director *d)
@@ -581,11 +698,13 @@ static void result_quota_start(struct director *d)
 {
 	count_usage(d);
 	find_output_needs(d);
+	find_nearly_full(d);
 }
 
 static void result_quota_fini(struct director *d)
 {
 	result_usage_fini(&d->result_quota->usage);
+	free(d->result_quota->nearly_full.items);
 }
 
 const struct director_module result_quota_module = {

@@ -6,6 +6,7 @@
  * Unread output has the same kind of quotas, apart from those. Only arrays that have some wait for them. */
 #pragma once
 
+#include "sched/api/problem.h"
 #include "sched/director/control/module.h"
 #include "sched/director/control/reply.h"
 #include "sched/director/model/job_index.h"
@@ -31,5 +32,7 @@ uint64_t result_quota_deadline_us(const struct director *d);
 /* Returns false unless the flow's jobs wait for room for their results. */
 bool result_quota_wait_reason(const struct director *d, const struct job_flow *flow,
 			      char out[REASON_TEXT_MAX]);
+/* Warn of the quotas that are nearly full, unless `list` already has their owners' waiting jobs. */
+void result_quota_list_problems(const struct director *d, struct problem_list *list);
 /* If not, result_quota_wait_reason() finds none. */
 bool result_quota_may_have_shortage(const struct director *d);

@@ -153,7 +153,7 @@ enum applicant { FOR_RESULTS, FOR_DEPENDENT, FOR_OUTPUT };
 struct quota_view {
 	const struct owner_usage *owners;
 	uint32_t owner_count;
-	uint64_t spool_max;
+	uint64_t spool_max, attempts_max;
 	enum applicant applicant;
 	bool is_disk_short;
 	struct amount total;
@@ -193,11 +193,14 @@ static struct amount counted(const struct quota_view *view, const struct owner_u
 }
 
 static struct quota_view view_worker(const struct result_usage *usage,
-				     const struct worker_entry *worker, enum applicant applicant)
+				     const struct worker_entry *worker, enum applicant applicant,
+				     uint32_t percent)
 {
 	const uint32_t first = position(usage, worker->id, 0);
 	struct quota_view view = {.owners = usage->items + first,
-				  .spool_max = worker->spool_max,
+				  .spool_max = percent == 100 ? worker->spool_max
+							      : worker->spool_max / 100 * percent,
+				  .attempts_max = OWNER_ATTEMPTS_MAX / 100 * percent,
 				  .applicant = applicant};
 
 	while (first + view.owner_count < usage->count &&
@@ -220,14 +223,14 @@ static enum result_shortage shortage_of(const struct quota_view *view,
 	const struct amount own = counted(view, owner);
 	const bool limits_size = view->spool_max > 0 && own.bytes > 0;
 
-	if (own.attempts >= OWNER_ATTEMPTS_MAX ||
+	if (own.attempts >= view->attempts_max ||
 	    (limits_size && own.bytes >= view->spool_max / 100 * OWNER_SPOOL_PERCENT))
 		return SHORTAGE_OWNER_QUOTA;
 	if (limits_size && view->total.bytes >= view->spool_max &&
 	    own.bytes >= view->spool_max / view->holder_count)
 		return SHORTAGE_WORKER_QUOTA;
-	if (view->total.attempts >= OWNER_ATTEMPTS_MAX && own.attempts > 0 &&
-	    own.attempts >= OWNER_ATTEMPTS_MAX / view->owner_count)
+	if (view->total.attempts >= view->attempts_max && own.attempts > 0 &&
+	    own.attempts >= view->attempts_max / view->owner_count)
 		return SHORTAGE_WORKER_QUOTA;
 	return SHORTAGE_NONE;
 }
@@ -238,14 +241,14 @@ static bool is_mostly_checkpoints(const struct quota_view *view, const struct ow
 	       owner->of_kind[USAGE_CHECKPOINT].bytes > counted(view, owner).bytes / 2;
 }
 
-void result_usage_list_full(const struct result_usage *usage, const struct worker_entry *worker,
-			    struct full_quotas *out)
+static void list_quotas(const struct result_usage *usage, const struct worker_entry *worker,
+			uint32_t percent, struct full_quotas *out)
 {
 	if (usage->count == 0 || worker->admits_all_results)
 		return;
-	const struct quota_view view = view_worker(usage, worker, FOR_RESULTS);
-	const struct quota_view without_inputs = view_worker(usage, worker, FOR_DEPENDENT);
-	const struct quota_view output = view_worker(usage, worker, FOR_OUTPUT);
+	const struct quota_view view = view_worker(usage, worker, FOR_RESULTS, percent);
+	const struct quota_view without_inputs = view_worker(usage, worker, FOR_DEPENDENT, percent);
+	const struct quota_view output = view_worker(usage, worker, FOR_OUTPUT, percent);
 	const uint64_t free_bytes = worker->spool_free_bytes; /* 0 if unknown */
 
 	for (uint32_t i = 0; i < view.owner_count; i++) {
@@ -266,4 +269,16 @@ void result_usage_list_full(const struct result_usage *usage, const struct worke
 		GROW(out->items, out->capacity, out->count + 1, 8);
 		out->items[out->count++] = full;
 	}
+}
+
+void result_usage_list_full(const struct result_usage *usage, const struct worker_entry *worker,
+			    struct full_quotas *out)
+{
+	list_quotas(usage, worker, 100, out);
+}
+
+void result_usage_list_nearly_full(const struct result_usage *usage,
+				   const struct worker_entry *worker, struct full_quotas *out)
+{
+	list_quotas(usage, worker, QUOTA_WARNING_PERCENT, out);
 }

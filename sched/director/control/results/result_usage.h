@@ -9,8 +9,9 @@
 
 #include "sched/director/model/job_index.h"
 
-#define OWNER_SPOOL_PERCENT 70u
-#define OWNER_ATTEMPTS_MAX  100000u
+#define OWNER_SPOOL_PERCENT   70u
+#define OWNER_ATTEMPTS_MAX    100000u
+#define QUOTA_WARNING_PERCENT 80u
 
 struct director;
 
@@ -41,3 +42,6 @@ void result_usage_add_job(struct result_usage *usage, const struct director *d,
 /* Append the quotas that are full on the worker, in the order of their owners. */
 void result_usage_list_full(const struct result_usage *usage, const struct worker_entry *worker,
 			    struct full_quotas *out);
+/* The same, as if the limits were QUOTA_WARNING_PERCENT of what they are. */
+void result_usage_list_nearly_full(const struct result_usage *usage,
+				   const struct worker_entry *worker, struct full_quotas *out);
