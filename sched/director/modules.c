@@ -37,6 +37,7 @@
 #include "sched/director/control/queue/wait_reason.h"
 #include "sched/director/control/results/inputs.h"
 #include "sched/director/control/results/output_moves.h"
+#include "sched/director/control/results/packing_pauses.h"
 #include "sched/director/control/results/result_copies.h"
 #include "sched/director/control/results/result_quota.h"
 #include "sched/director/control/results/result_retention.h"
@@ -184,6 +185,7 @@ static const struct row {
 	{&stored_pauses_module, TURN_SCHEDULING, NO_RANK},
 	{&job_timers_module, TURN_SCHEDULING, 80},
 	{&shortage_waits_module, TURN_SCHEDULING, 85},
+	{&packing_pauses_module, TURN_SCHEDULING, NO_RANK},
 	{&pinned_jobs_module, TURN_SCHEDULING, NO_RANK},
 	{&dependencies_module, TURN_SCHEDULING, NO_RANK},
 	{&inputs_module, TURN_SCHEDULING, NO_RANK},

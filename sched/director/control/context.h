@@ -84,6 +84,7 @@ struct director {
 	struct reports_state *reports;
 	struct reservations_state *reservations;
 	struct result_copies_state *result_copies;
+	struct packing_pauses_state *packing_pauses;
 	struct result_quota_state *result_quota;
 	struct result_retention_state *result_retention;
 	struct retention_state *retention;

@@ -1,5 +1,6 @@
 /* Arithmetic on job sizes and on the room that workers have left. */
 #include "sched/director/model/allocation.h"
+#include "sched/job/launch.h"
 
 /* Above any machine's size, and low enough that the sum for a worker cannot overflow. */
 #define AMOUNT_MAX (UINT64_C(1) << 50)
@@ -21,6 +22,7 @@ struct job_size job_size_of(const struct job_spec *spec, struct resource_set *na
 				.preemptible = spec->preemptible,
 				.never_preempts = job_spec_is_exec(spec),
 				.is_admin_exec = spec->is_admin_exec,
+				.is_packing_job = launch_is_packing_job(spec),
 				.duration_us = job_size_duration_us(spec, 0),
 				.memory = amount_of(spec->exec_options.limits.memory)};
 
@@ -102,6 +104,8 @@ int job_size_compare(const struct job_size *a, const struct job_size *b)
 		return a->never_preempts - b->never_preempts;
 	if (a->is_admin_exec != b->is_admin_exec)
 		return a->is_admin_exec - b->is_admin_exec;
+	if (a->is_packing_job != b->is_packing_job)
+		return a->is_packing_job - b->is_packing_job;
 	if (a->cpu_percent != b->cpu_percent)
 		return a->cpu_percent < b->cpu_percent ? -1 : 1;
 	if (a->memory != b->memory)

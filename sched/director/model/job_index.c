@@ -12,6 +12,7 @@
 #include "sched/director/model/job_table.h"
 #include "sched/director/model/record_flow.h"
 #include "sched/director/model/worker_group.h"
+#include "sched/job/launch.h"
 #include "sched/job/parallel_steps.h"
 #include "sched/job/records/codec.h"
 #include "sched/job/records/result_sources.h"
@@ -340,6 +341,7 @@ static void copy_from_record(struct job_index *index, struct job_entry *entry,
 	entry->replicate = job->spec.replicate;
 	entry->has_checkpoint = job->spec.checkpoint[0] != '\0';
 	entry->has_affinity = job->spec.affinity[0] != '\0';
+	entry->is_packing_job = launch_is_packing_job(&job->spec);
 	entry->has_steps = job_spec_step_count(&job->spec) > 1;
 	entry->has_moved_results = job->results_kept_until_us > 0;
 	entry->has_inputs = job->spec.exec_options.files.inputs.text.len > 0;

@@ -108,6 +108,7 @@ struct job_entry {
 	bool has_vacated : 1;      /* see job_index_vacate() */
 	bool has_steps : 1;        /* more than one */
 	bool has_affinity : 1;
+	bool is_packing_job : 1;
 	unsigned name_hash : 7;
 	unsigned element_wait : 2;      /* enum element_wait */
 	bool lacks_checkpoint : 1;      /* see checkpoint_needs_consent() */

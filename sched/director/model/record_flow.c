@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "sched/director/model/worker_group.h"
-#include "sched/job/launch.h"
 #include "sched/job/records/codec.h"
 
 /* A job that has started must be able to end: until then, nobody can fetch or delete the results of
@@ -23,8 +22,6 @@ static bool needs_result_room(const struct job *job)
 
 static uint32_t result_room_bits(const struct job *job)
 {
-	if (launch_is_packing_job(&job->spec)) /* fetching is how an owner makes room */
-		return 0;
 	if (!needs_result_room(job))
 		return 0;
 	if (job->spec.exec_options.files.inputs.text.len > 0)

@@ -193,7 +193,8 @@ struct worker_entry {
 	uint32_t schema_version; /* highest version that the worker supports */
 	/* As in struct result_room. */
 	uint64_t spool_max, spool_free_bytes;
-	bool admits_all_results; /* UPGRADE_FROM(0.6.0): see quota_verdict_admits_all() */
+	bool admits_all_results;       /* UPGRADE_FROM(0.6.0): see quota_verdict_admits_all() */
+	uint64_t packing_pause_end_us; /* 0 for none; see control/results/packing_pauses.h */
 
 	/* Assigned jobs, maintained by the job index. */
 	LIST_HEAD(, job_entry) jobs;
@@ -226,6 +227,8 @@ enum result_shortage {
 	SHORTAGE_RECORDS,
 	SHORTAGE_OUTPUT,
 	SHORTAGE_OUTPUT_RECORDS,
+	SHORTAGE_PACKED_RESULTS,
+	SHORTAGE_PACKING_PAUSE,
 };
 
 /* An owner whose jobs get no room for their results, or their unread output, on one worker. */
@@ -234,6 +237,7 @@ struct full_quota {
 	uint32_t owner_hash;
 	enum result_shortage shortage; /* for results */
 	bool admits_dependents;        /* it would not be full without the inputs */
+	bool blocks_packing; /* the owner has yet to fetch the results of an earlier packing job */
 	bool is_mostly_checkpoints;
 	bool is_output_full;
 	bool output_fills_disk; /* it is also far beyond that quota */
@@ -299,6 +303,12 @@ static inline bool worker_entry_is_linked(const struct worker_entry *worker)
 static inline bool worker_entry_is_draining(const struct worker_entry *worker)
 {
 	return worker_admin_is_draining(&worker->admin);
+}
+
+/* A drain or a reboot waits for its jobs to end. */
+static inline bool worker_entry_awaits_idle(const struct worker_entry *worker)
+{
+	return worker_entry_is_draining(worker) || reboot_state_takes_no_jobs(worker->reboot.state);
 }
 
 static inline bool worker_entry_is_disabled(const struct worker_entry *worker)

@@ -366,13 +366,19 @@ static void append_availability(const struct placement_requirements *req,
 	}
 }
 
-static void append_unsuitable(const struct placement_requirements *req,
+static void append_unsuitable(const struct worker_table *table,
+			      const struct placement_requirements *req,
 			      const struct worker_counts *counts, struct reason_buffer *text)
 {
 	const struct worker_entry *incapable = counts->example[PLACEMENT_MISSING_CAPABILITY];
+	const struct worker_entry *without_room = counts->example[PLACEMENT_NO_RESULT_ROOM];
 	const struct resource_set *named = req->need.size.named;
+	char name[NAME_MAX_LEN + 1];
 
-	if (counts->example[PLACEMENT_OVER_LIMIT]) {
+	if (without_room) {
+		append(text, "on %s: %s", worker_entry_name(without_room, name),
+		       result_shortage_text(result_room_check(table, without_room, req->flow)));
+	} else if (counts->example[PLACEMENT_OVER_LIMIT]) {
 		append(text, "it counts as a whole worker, and every eligible one is over its "
 			     "owner's limits: see `witan limit show`");
 	} else if (counts->example[PLACEMENT_TOO_SMALL] && named) {
@@ -468,7 +474,7 @@ const char *placement_pending_reason(const struct worker_table *table,
 	else if (counts.capable == 0 && counts.example[PLACEMENT_AVOIDED])
 		append(&text, "waiting for another worker to reconnect");
 	else if (counts.capable == 0)
-		append_unsuitable(req, &counts, &text);
+		append_unsuitable(table, req, &counts, &text);
 	else if (counts.free == 0 && counts.example[PLACEMENT_NO_ROOM])
 		append_no_room(table, counts.example[PLACEMENT_NO_ROOM], req, &text);
 	else

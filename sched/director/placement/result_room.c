@@ -51,6 +51,8 @@ enum result_shortage result_room_check_quotas(const struct full_quotas *quotas, 
 		return SHORTAGE_NONE;
 	if (flow->needs_output_room && quota->is_output_full)
 		return SHORTAGE_OUTPUT;
+	if (saves_results(flow) && flow->job_class->size.is_packing_job)
+		return quota->blocks_packing ? SHORTAGE_PACKED_RESULTS : SHORTAGE_NONE;
 	if (!saves_results(flow) || (is_dependent && quota->admits_dependents))
 		return SHORTAGE_NONE;
 	return quota->shortage;
@@ -65,6 +67,10 @@ enum result_shortage result_room_check(const struct worker_table *table,
 				       const struct worker_entry *worker,
 				       const struct job_flow *flow)
 {
+	if (flow && flow->job_class->size.is_packing_job)
+		return worker->packing_pause_end_us != 0
+			       ? SHORTAGE_PACKING_PAUSE
+			       : result_room_check_quotas(&table->full_quotas, worker->id, flow);
 	if (!flow || !result_room_is_needed(flow))
 		return SHORTAGE_NONE;
 	if (flow->lacks_output_records)
@@ -85,6 +91,9 @@ const char *result_shortage_text(enum result_shortage shortage)
 		[SHORTAGE_OUTPUT] = "the owner's quota for arrays' unread output is full",
 		[SHORTAGE_OUTPUT_RECORDS] =
 			"the owner's arrays with unread output fill their share of the state",
+		[SHORTAGE_PACKED_RESULTS] = "the owner must first fetch or delete the results of "
+					    "an earlier fetch-ID job",
+		[SHORTAGE_PACKING_PAUSE] = "it is being drained, and so pauses between fetches",
 	};
 
 	return texts[shortage];

@@ -1,5 +1,8 @@
 /* Whether a job has room for its results, or an array for its unread output: in its worker's
- * quota (sched/director/control/results/result_usage.h), and for its record in the state. */
+ * quota (sched/director/control/results/result_usage.h), and for its record in the state.
+ *
+ * Fetching is how an owner makes room. So a packing job passes a full quota, unless its owner has yet to
+ * fetch what an earlier one has packed there. */
 #pragma once
 
 #include "sched/director/model/fair_queue.h"

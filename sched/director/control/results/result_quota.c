@@ -17,6 +17,7 @@
 #include "sched/director/control/txn.h"
 #include "sched/director/placement/placement.h"
 #include "sched/director/placement/result_room.h"
+#include "sched/job/launch.h"
 
 /* In a state that is nearly full, the records of an owner's needed results may take a quarter of
  * the room that those of other owners leave. Other records leave the history by themselves, or belong
@@ -85,7 +86,8 @@ static bool full_quotas_equal(const struct full_quotas *a, const struct full_quo
 
 		if (!id_equal(x->worker, y->worker) || x->owner_hash != y->owner_hash ||
 		    x->shortage != y->shortage || x->admits_dependents != y->admits_dependents ||
-		    x->is_output_full != y->is_output_full)
+		    x->is_output_full != y->is_output_full ||
+		    x->blocks_packing != y->blocks_packing)
 			return false;
 	}
 	return true;
@@ -148,10 +150,12 @@ void result_quota_add_report(struct director *d, const struct job *job, struct i
 	if (report->results_bytes == 0)
 		return;
 	const struct worker_entry *worker = worker_table_find(&d->workers, worker_id);
+	const uint32_t owner_hash = owner_key_hash(OWNER_OF(d->map, job).key);
 
-	result_usage_add(&d->result_quota->usage, worker_id,
-			 owner_key_hash(OWNER_OF(d->map, job).key), USAGE_UNFETCHED,
+	result_usage_add(&d->result_quota->usage, worker_id, owner_hash, USAGE_UNFETCHED,
 			 report->results_bytes);
+	if (launch_is_packing_job(&job->spec))
+		result_usage_mark_packed(&d->result_quota->usage, worker_id, owner_hash);
 	d->result_quota->is_outdated = true;
 	if (worker)
 		review_worker(d, worker);
@@ -385,10 +389,17 @@ static bool is_listed(const struct problem_list *list, const char *owner)
 	return false;
 }
 
+/* Otherwise it only makes packing jobs wait for a drain. */
+static bool has_reached_limit(const struct full_quota *quota)
+{
+	return quota->shortage != SHORTAGE_NONE || quota->is_output_full;
+}
+
 static bool is_first_of_owner(const struct full_quotas *quotas, uint32_t index)
 {
 	for (uint32_t i = 0; i < index; i++)
-		if (quotas->items[i].owner_hash == quotas->items[index].owner_hash)
+		if (quotas->items[i].owner_hash == quotas->items[index].owner_hash &&
+		    has_reached_limit(&quotas->items[i]))
 			return false;
 	return true;
 }
@@ -405,7 +416,7 @@ void result_quota_list_problems(const struct director *d, struct problem_list *l
 		char place[NAME_MAX_LEN + 1] = "the cluster state";
 		struct owner_text owner;
 
-		if (!is_first_of_owner(quotas, i) ||
+		if (!has_reached_limit(quota) || !is_first_of_owner(quotas, i) ||
 		    !find_owner_name(d, quota->owner_hash, &owner) || is_listed(list, owner.s))
 			continue;
 		if (worker)
@@ -456,7 +467,12 @@ bool result_quota_wait_reason(const struct director *d, const struct job_flow *f
 		return false;
 	const enum result_shortage shortage = result_room_check(&d->workers, worker, flow);
 
-	if (shortage == SHORTAGE_RECORDS)
+	if (shortage == SHORTAGE_PACKING_PAUSE)
+		return false; /* it ends by itself */
+	if (shortage == SHORTAGE_PACKED_RESULTS)
+		snprintf(out, REASON_TEXT_MAX, "%s on %.36s; see `witan jobs --results`",
+			 result_shortage_text(shortage), worker_entry_name(worker, name));
+	else if (shortage == SHORTAGE_RECORDS)
 		snprintf(out, REASON_TEXT_MAX, "%s; " REMEDY, result_shortage_text(shortage));
 	else if (shortage == SHORTAGE_OUTPUT_RECORDS)
 		snprintf(out, REASON_TEXT_MAX, "%s; " OUTPUT_REMEDY,

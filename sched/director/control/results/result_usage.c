@@ -28,6 +28,7 @@ struct owner_usage {
 	struct id worker;
 	uint32_t owner_hash;
 	struct amount of_kind[USAGE_KIND_COUNT];
+	bool has_packed; /* some of it is from a packing job that has ended */
 };
 
 void result_usage_fini(struct result_usage *usage)
@@ -77,6 +78,11 @@ void result_usage_add(struct result_usage *usage, struct id worker, uint32_t own
 	amount->attempts++;
 }
 
+void result_usage_mark_packed(struct result_usage *usage, struct id worker, uint32_t owner_hash)
+{
+	find_or_add(usage, worker, owner_hash)->has_packed = true;
+}
+
 static enum usage_kind kind_of_results(const struct director *d, const struct job_entry *entry)
 {
 	const struct file_need need = file_need(d, entry, FILE_RESULTS);
@@ -109,6 +115,8 @@ static void add_archive(struct result_usage *usage, const struct director *d,
 	of_kind[kind].attempts++;
 	of_kind[kind].bytes += entry->results_kib * UINT64_C(1024);
 	of_kind[kind_of_output].bytes += stored_output_bytes(d, worker, entry->output_kib);
+	if (entry->is_packing_job && entry->ended)
+		result_usage_mark_packed(usage, worker, entry->owner_hash);
 }
 
 static void add_results(struct result_usage *usage, const struct director *d,
@@ -253,7 +261,7 @@ static void list_quotas(const struct result_usage *usage, const struct worker_en
 
 	for (uint32_t i = 0; i < view.owner_count; i++) {
 		const struct owner_usage *owner = &view.owners[i];
-		const struct full_quota full = {
+		struct full_quota full = {
 			.worker = worker->id,
 			.owner_hash = owner->owner_hash,
 			.shortage = shortage_of(&view, owner),
@@ -264,7 +272,10 @@ static void list_quotas(const struct result_usage *usage, const struct worker_en
 				free_bytes > 0 &&
 				output.total.bytes / OUTPUT_PER_FREE_SPACE > free_bytes};
 
-		if (full.shortage == SHORTAGE_NONE && !full.is_output_full)
+		/* A drain waits for the copy of each new result. */
+		full.blocks_packing = owner->has_packed && (full.shortage != SHORTAGE_NONE ||
+							    worker_entry_is_draining(worker));
+		if (full.shortage == SHORTAGE_NONE && !full.is_output_full && !full.blocks_packing)
 			continue;
 		GROW(out->items, out->capacity, out->count + 1, 8);
 		out->items[out->count++] = full;

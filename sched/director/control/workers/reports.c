@@ -17,6 +17,7 @@
 #include "sched/director/control/queue/retry_waits.h"
 #include "sched/director/control/results/checkpoints.h"
 #include "sched/director/control/results/job_directories.h"
+#include "sched/director/control/results/packing_pauses.h"
 #include "sched/director/control/results/result_copies.h"
 #include "sched/director/control/results/result_quota.h"
 #include "sched/director/control/results/result_retention.h"
@@ -153,6 +154,7 @@ static void record_result(struct director *d, struct job_entry *entry,
 		return;
 	job.ran_alone = report->end_reason == END_REASON_SHORTAGE &&
 			slot_limits_count_neighbours(entry) == 0;
+	packing_pauses_observe_end(d, entry);
 	job.failed_trial = failing_workers_observe(d, entry, &job, report);
 	result_retention_record_report(&job, report);
 	result_quota_add_report(d, &job, peer->id, report);
