@@ -78,8 +78,11 @@ static int fetch_from_directory(struct client *c, const char *job, const char *s
 		return code;
 	const bool has_succeeded = result.state == JOB_DONE || result.state == JOB_EXECUTED;
 
-	/* With EXIT_RUN_FAILED, the director has failed it for a gap, and the other files are saved. */
-	if (has_succeeded || result.code == EXIT_RUN_FAILED)
+	/* Only with several directories is there a reason for an exit code: it names the step. */
+	const bool lacks_directory = result.code == EXIT_ERROR && result.reason[0] != '\0';
+
+	/* With EXIT_RUN_FAILED, the director has failed it for a gap. The other files are saved. */
+	if (has_succeeded || lacks_directory || result.code == EXIT_RUN_FAILED)
 		code = download_packed_paths(c, id_text(packing_job).s, destination);
 	if (has_succeeded || code != EXIT_OK)
 		return code;

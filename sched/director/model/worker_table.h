@@ -237,7 +237,7 @@ struct full_quota {
 	uint32_t owner_hash;
 	enum result_shortage shortage; /* for results */
 	bool admits_dependents;        /* it would not be full without the inputs */
-	bool blocks_packing; /* the owner has yet to fetch the results of an earlier packing job */
+	bool blocks_packing; /* until the results of an earlier packing job have gone, or are copied */
 	bool is_mostly_checkpoints;
 	bool is_output_full;
 	bool output_fills_disk; /* it is also far beyond that quota */

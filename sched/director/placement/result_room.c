@@ -41,6 +41,13 @@ const struct full_quota *result_room_find_full_quota(const struct full_quotas *q
 	return NULL;
 }
 
+static enum result_shortage shortage_for_packing(const struct full_quota *quota)
+{
+	if (!quota->blocks_packing)
+		return SHORTAGE_NONE;
+	return quota->shortage != SHORTAGE_NONE ? SHORTAGE_PACKED_RESULTS : SHORTAGE_PACKING_PAUSE;
+}
+
 enum result_shortage result_room_check_quotas(const struct full_quotas *quotas, struct id worker,
 					      const struct job_flow *flow)
 {
@@ -52,7 +59,7 @@ enum result_shortage result_room_check_quotas(const struct full_quotas *quotas, 
 	if (flow->needs_output_room && quota->is_output_full)
 		return SHORTAGE_OUTPUT;
 	if (saves_results(flow) && flow->job_class->size.is_packing_job)
-		return quota->blocks_packing ? SHORTAGE_PACKED_RESULTS : SHORTAGE_NONE;
+		return shortage_for_packing(quota);
 	if (!saves_results(flow) || (is_dependent && quota->admits_dependents))
 		return SHORTAGE_NONE;
 	return quota->shortage;

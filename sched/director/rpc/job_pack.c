@@ -124,7 +124,7 @@ static const char *choose_directories(const struct director *d, const struct job
 	if (step_name[0] == '\0')
 		return NULL;
 	if (!find_step(job, step_name, &step))
-		return "the job has no such step; `witan job show` lists its steps";
+		return "the job has no such step; `witan job steps` lists them";
 	if (!job_directories_find_step(d, job, step, &out->items[0]))
 		return "that step has left no directory";
 	out->count = 1;

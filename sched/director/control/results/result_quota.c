@@ -155,7 +155,7 @@ void result_quota_add_report(struct director *d, const struct job *job, struct i
 	result_usage_add(&d->result_quota->usage, worker_id, owner_hash, USAGE_UNFETCHED,
 			 report->results_bytes);
 	if (launch_is_packing_job(&job->spec))
-		result_usage_mark_packed(&d->result_quota->usage, worker_id, owner_hash);
+		result_usage_mark_packed(&d->result_quota->usage, worker_id, owner_hash, false);
 	d->result_quota->is_outdated = true;
 	if (worker)
 		review_worker(d, worker);

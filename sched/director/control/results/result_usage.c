@@ -10,6 +10,7 @@
 #include "sched/director/control/results/file_need.h"
 #include "sched/director/control/results/result_terms.h"
 #include "sched/director/control/txn.h"
+#include "sched/job/records/result_copy.h"
 #include "sched/job/records/result_sources.h"
 
 /* Small archives run short of inodes first: an attempt's directory takes up to eight, and ext4 has one
@@ -28,7 +29,8 @@ struct owner_usage {
 	struct id worker;
 	uint32_t owner_hash;
 	struct amount of_kind[USAGE_KIND_COUNT];
-	bool has_packed; /* some of it is from a packing job that has ended */
+	bool has_packed;          /* some of it is from a packing job that has ended */
+	bool has_uncopied_packed; /* and the schedulers have yet to copy that */
 };
 
 void result_usage_fini(struct result_usage *usage)
@@ -78,9 +80,13 @@ void result_usage_add(struct result_usage *usage, struct id worker, uint32_t own
 	amount->attempts++;
 }
 
-void result_usage_mark_packed(struct result_usage *usage, struct id worker, uint32_t owner_hash)
+void result_usage_mark_packed(struct result_usage *usage, struct id worker, uint32_t owner_hash,
+			      bool has_copy)
 {
-	find_or_add(usage, worker, owner_hash)->has_packed = true;
+	struct owner_usage *owner = find_or_add(usage, worker, owner_hash);
+
+	owner->has_packed = true;
+	owner->has_uncopied_packed |= !has_copy;
 }
 
 static enum usage_kind kind_of_results(const struct director *d, const struct job_entry *entry)
@@ -106,7 +112,7 @@ static uint64_t stored_output_bytes(const struct director *d, struct id worker_i
 
 /* The worker keeps the attempt's output with it. */
 static void add_archive(struct result_usage *usage, const struct director *d,
-			const struct job_entry *entry, struct id worker)
+			const struct job_entry *entry, struct attempt attempt, struct id worker)
 {
 	const enum usage_kind kind = kind_of_results(d, entry);
 	const enum usage_kind kind_of_output = kind == USAGE_UNFETCHED ? USAGE_OTHER : kind;
@@ -116,7 +122,9 @@ static void add_archive(struct result_usage *usage, const struct director *d,
 	of_kind[kind].bytes += entry->results_kib * UINT64_C(1024);
 	of_kind[kind_of_output].bytes += stored_output_bytes(d, worker, entry->output_kib);
 	if (entry->is_packing_job && entry->ended)
-		result_usage_mark_packed(usage, worker, entry->owner_hash);
+		result_usage_mark_packed(
+			usage, worker, entry->owner_hash,
+			result_copy_find(d->map, attempt, &(struct result_copy){0}));
 }
 
 static void add_results(struct result_usage *usage, const struct director *d,
@@ -126,14 +134,14 @@ static void add_results(struct result_usage *usage, const struct director *d,
 	struct job job;
 
 	if (!entry->has_scattered_results) {
-		add_archive(usage, d, entry, entry->worker_id);
+		add_archive(usage, d, entry, job_entry_attempt(entry), entry->worker_id);
 		return;
 	}
 	if (txn_read_job(d, entry, &job) != OK)
 		return;
 	for (uint32_t i = result_sources_list(&job, sources); i-- > 0;)
 		if (result_sources_is_kept(&job, &sources[i]))
-			add_archive(usage, d, entry, sources[i].worker);
+			add_archive(usage, d, entry, sources[i].attempt, sources[i].worker);
 }
 
 void result_usage_add_job(struct result_usage *usage, const struct director *d,
@@ -272,9 +280,11 @@ static void list_quotas(const struct result_usage *usage, const struct worker_en
 				free_bytes > 0 &&
 				output.total.bytes / OUTPUT_PER_FREE_SPACE > free_bytes};
 
-		/* A drain waits for the copy of each new result. */
-		full.blocks_packing = owner->has_packed && (full.shortage != SHORTAGE_NONE ||
-							    worker_entry_is_draining(worker));
+		if (full.shortage != SHORTAGE_NONE)
+			full.blocks_packing = owner->has_packed;
+		else /* a drain waits for the copy of each new result */
+			full.blocks_packing =
+				owner->has_uncopied_packed && worker_entry_is_draining(worker);
 		if (full.shortage == SHORTAGE_NONE && !full.is_output_full && !full.blocks_packing)
 			continue;
 		GROW(out->items, out->capacity, out->count + 1, 8);

@@ -37,7 +37,8 @@ void result_usage_fini(struct result_usage *usage);
 void result_usage_add(struct result_usage *usage, struct id worker, uint32_t owner_hash,
 		      enum usage_kind kind, uint64_t bytes);
 /* The owner has needed results of a packing job there. */
-void result_usage_mark_packed(struct result_usage *usage, struct id worker, uint32_t owner_hash);
+void result_usage_mark_packed(struct result_usage *usage, struct id worker, uint32_t owner_hash,
+			      bool has_copy);
 /* Add all that is needed of a job or element. */
 void result_usage_add_job(struct result_usage *usage, const struct director *d,
 			  const struct job_entry *entry);

@@ -221,6 +221,32 @@ static void the_number_of_attempts_is_limited_on_any_disk(void **state)
 	result_usage_fini(&usage);
 }
 
+static bool blocks_packing(const struct worker_entry *worker, bool has_copy)
+{
+	struct result_usage usage = {0};
+	struct full_quotas full = {0};
+
+	result_usage_add(&usage, worker->id, ALICE, USAGE_UNFETCHED, MIB);
+	result_usage_mark_packed(&usage, worker->id, ALICE, has_copy);
+	result_usage_list_full(&usage, worker, &full);
+	const bool blocks = full.count == 1 && full.items[0].blocks_packing;
+
+	free(full.items);
+	result_usage_fini(&usage);
+	return blocks;
+}
+
+static void a_draining_worker_packs_no_more_until_the_last_result_is_copied(void **state)
+{
+	struct worker_entry worker = {.id = world_id(1), .spool_max = SPOOL_MAX};
+
+	(void)state;
+	assert_false(blocks_packing(&worker, false));
+	worker.admin.mode = WORKER_ADMIN_DRAINING;
+	assert_true(blocks_packing(&worker, false));
+	assert_false(blocks_packing(&worker, true));
+}
+
 static void inputs_never_count_against_a_dependent(void **state)
 {
 	const struct worker_entry worker = {
@@ -292,6 +318,7 @@ int main(void)
 		WORLD_TEST(output_counts_only_while_it_exceeds_the_free_space),
 		WORLD_TEST(received_results_count_only_while_they_exceed_the_free_space),
 		cmocka_unit_test(the_number_of_attempts_is_limited_on_any_disk),
+		cmocka_unit_test(a_draining_worker_packs_no_more_until_the_last_result_is_copied),
 		cmocka_unit_test(inputs_never_count_against_a_dependent),
 		WORLD_TEST(a_retry_does_not_wait_for_the_quota_that_its_job_fills),
 		WORLD_TEST(a_needed_element_keeps_no_later_records)};
