@@ -16,7 +16,7 @@
 #include "sched/director/control/results/file_need.h"
 #include "sched/director/control/results/job_directories.h"
 #include "sched/director/control/results/replication.h"
-#include "sched/director/control/results/result_retention.h"
+#include "sched/director/control/results/result_places.h"
 #include "sched/director/control/results/result_terms.h"
 #include "sched/director/control/role/failover.h"
 #include "sched/director/control/role/running_time.h"
@@ -59,7 +59,7 @@ static struct listing_cell results_cell(struct buffer *scratch, const struct job
 	char storage[RESULTS_TEXT_MAX], text[RESULTS_TEXT_MAX];
 
 	snprintf(text, sizeof(text), "%s",
-		 result_retention_describe(row->d, row->entry, row->job, storage));
+		 result_places_describe(row->d, row->entry, row->job, storage));
 	job_directories_describe(row->d, row->job, text, sizeof(text));
 	return cell_optional_text(scratch, text);
 }
@@ -70,7 +70,7 @@ static struct listing_cell results_until_cell(const struct job_row *row)
 
 	return cell_if(results_fate(row->d, row->entry) == RESULTS_UNCLAIMED &&
 			       until_us != UINT64_MAX &&
-			       result_retention_has_place(row->d, row->entry, row->job),
+			       result_places_remain(row->d, row->entry, row->job),
 		       cell_time(running_time_to_wall_us(row->d, until_us)));
 }
 

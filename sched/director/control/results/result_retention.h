@@ -35,10 +35,3 @@ void result_retention_turn(struct director *d);
 bool result_retention_needs_record(const struct director *d, const struct job_entry *entry);
 /* Whether the results of a job or element count towards its worker's quota, or that for records. */
 bool result_retention_uses_quota(const struct director *d, const struct job_entry *entry);
-/* Whether any of the results are on a node that has not been removed. */
-bool result_retention_has_place(const struct director *d, const struct job_entry *entry,
-				const struct job *job);
-#define RESULTS_TEXT_MAX (2 * REASON_TEXT_MAX + UNPACKED_PATH_MAX)
-/* For users: where the results are, or what has become of them. Empty if there are none. */
-const char *result_retention_describe(const struct director *d, const struct job_entry *entry,
-				      const struct job *job, char out[RESULTS_TEXT_MAX]);
