@@ -25,6 +25,7 @@ struct cached_directories {
 	struct cached_directory items[CACHED_DIRECTORIES_MAX]; /* the oldest first */
 	uint32_t count;
 	uint64_t next_trim_us; /* for workdirs.c */
+	bool has_new_record;   /* the director has recorded an attempt's end; for result_checks.c */
 	uint64_t bytes;
 };
 

@@ -220,10 +220,11 @@ static void add_output(struct worker *w, uint64_t cutoff_wall_us)
 	}
 }
 
-void result_checks_directory_reported(struct worker *w)
+static void ask_about_directories_soon(struct worker *w)
 {
 	struct worker_result_checks *checks = &w->result_checks;
 
+	w->spool.directories.has_new_record = false;
 	checks->directory_pause_us = DIRECTORY_PAUSE_MIN_US;
 	checks->next_directories_us =
 		min_u64(checks->next_directories_us, w->now_us + DIRECTORY_PAUSE_MIN_US);
@@ -322,6 +323,8 @@ void result_checks_turn(struct worker *w, struct outbox *outbox)
 		repeat_round(checks);
 		want_round(checks, CHECK_NEEDED); /* the lost frame may have had new receipts */
 	}
+	if (w->spool.directories.has_new_record)
+		ask_about_directories_soon(w);
 	if (w->now_us >= next_directories_us(w))
 		want_round(checks, CHECK_OVERDUE);
 	const bool is_due = w->now_us >= checks->next_overdue_us;

@@ -30,8 +30,6 @@ void result_checks_fini(struct worker *w);
 /* No archive is needed, or about to be saved. */
 bool result_checks_holds_nothing(const struct worker *w);
 void result_checks_attached(struct worker *w);
-/* The director has recorded the end of an attempt whose directory is cached. */
-void result_checks_directory_reported(struct worker *w);
 void result_checks_handle_states(struct worker *w, const struct event *event,
 				 struct outbox *outbox);
 struct result_room result_checks_measure_room(const struct worker *w);

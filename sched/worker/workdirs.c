@@ -92,7 +92,7 @@ void workdirs_handle_report_ack(struct worker *w, const struct report_ack *ack,
 				struct outbox *outbox)
 {
 	if (cached_directories_include(&w->spool.directories, ack->attempt))
-		result_checks_directory_reported(w);
+		w->spool.directories.has_new_record = true;
 	for (uint32_t i = w->workdirs.count; i-- > 0;) {
 		struct workdir *workdir = &w->workdirs.items[i];
 

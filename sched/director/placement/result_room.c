@@ -98,8 +98,8 @@ const char *result_shortage_text(enum result_shortage shortage)
 		[SHORTAGE_OUTPUT] = "the owner's quota for arrays' unread output is full",
 		[SHORTAGE_OUTPUT_RECORDS] =
 			"the owner's arrays with unread output fill their share of the state",
-		[SHORTAGE_PACKED_RESULTS] = "the owner must first fetch or delete the results of "
-					    "an earlier fetch-ID job",
+		[SHORTAGE_PACKED_RESULTS] =
+			"the owner's quota is full, with the results of an earlier fetch-ID job",
 		[SHORTAGE_PACKING_PAUSE] = "it is being drained, and so pauses between fetches",
 	};
 

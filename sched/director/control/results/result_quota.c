@@ -470,7 +470,8 @@ bool result_quota_wait_reason(const struct director *d, const struct job_flow *f
 	if (shortage == SHORTAGE_PACKING_PAUSE)
 		return false; /* it ends by itself */
 	if (shortage == SHORTAGE_PACKED_RESULTS)
-		snprintf(out, REASON_TEXT_MAX, "%s on %.36s; see `witan jobs --results`",
+		snprintf(out, REASON_TEXT_MAX,
+			 "%s on %.36s; fetch or delete those, which `witan jobs --results` lists",
 			 result_shortage_text(shortage), worker_entry_name(worker, name));
 	else if (shortage == SHORTAGE_RECORDS)
 		snprintf(out, REASON_TEXT_MAX, "%s; " REMEDY, result_shortage_text(shortage));
