@@ -122,8 +122,7 @@ static int keep_incomplete_backup(const struct download *d, const char *temp)
 	return fail(EXIT_ERROR,
 		    "no running scheduler has intact files for %s; %s was not written, but %s has "
 		    "everything else. Start any scheduler that is down, or run `witan node remove` "
-		    "for one "
-		    "that will not return, and repeat this command",
+		    "for one that will not return, and repeat this command",
 		    holder_list_text(&d->left_out.unavailable).s, d->path, path);
 }
 
@@ -131,9 +130,8 @@ static void warn_of_losses(const struct download *d, const struct kept_backup *k
 {
 	fail(EXIT_OK,
 	     "warning: the backup lacks files that no scheduler has any more, for %s; %s.lost "
-	     "lists "
-	     "them. To give them up, cancel or archive those jobs, run `witan job delete-results` "
-	     "for those results, and put those services and calendar entries again",
+	     "lists them. To give them up, cancel or archive those jobs, run `witan job "
+	     "delete-results` for those results, and put those services and calendar entries again",
 	     holder_list_text(&d->left_out.lost).s, d->path);
 	if (kept->path[0])
 		fail(EXIT_OK, "the previous backup may have them, and stays as %s", kept->path);

@@ -43,6 +43,14 @@ static struct kv *read_listed(const char *path)
 	return listed;
 }
 
+/* A file that is uploaded again can be lost again, so the code alone may name an older backup. */
+static void choose_name(const char *path, uint32_t code, struct kept_backup *out)
+{
+	do
+		snprintf(out->path, sizeof(out->path), "%s.before-loss-%08" PRIx32, path, code++);
+	while (access(out->path, F_OK) == 0);
+}
+
 bool lost_files_keep_earlier(const struct kv *lost, const char *path, struct kept_backup *out)
 {
 	struct bytes id = {0}, unused;
@@ -61,10 +69,9 @@ bool lost_files_keep_earlier(const struct kv *lost, const char *path, struct kep
 	kv_close(listed);
 	if (!has_new_loss)
 		return true;
-	snprintf(out->path, sizeof(out->path), "%s.before-loss-%08" PRIx32, path, code);
-	/* One that has this name already is older. Some file systems have no links. */
-	return access(out->path, F_OK) == 0 || link(path, out->path) == 0 ||
-	       rename(path, out->path) == 0;
+	choose_name(path, code, out);
+	/* Some file systems have no links. */
+	return link(path, out->path) == 0 || rename(path, out->path) == 0;
 }
 
 bool lost_files_write_list(const struct kv *lost, const char *path)
