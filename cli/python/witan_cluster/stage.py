@@ -11,12 +11,14 @@ import http.client
 import os
 import re
 import shutil
+import stat
 import tempfile
 from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
 
 from . import files
+from .errors import WitanError
 
 PREFIX = ".witan-fetch-"
 FILE_NAME = re.compile(r"(\d+)\.(\d+)\.(\d*)\.([0-9a-f]+)\.tar")
@@ -44,19 +46,42 @@ def has_stages(directory: Path) -> bool:
     return any(directory.glob(f"{PREFIX}*"))
 
 
+def check_directory(path: Path) -> None:
+    """Earlier results could have a link of this name, and in a directory like /tmp, another user could have made it."""
+    found = path.lstat()
+    is_foreign = path.parent.stat().st_mode & stat.S_ISVTX and found.st_uid != os.geteuid()
+    if is_foreign or not stat.S_ISDIR(found.st_mode):
+        raise WitanError(f"{path} is not a directory of this user; rename it, or fetch into another directory")
+
+
+def is_better(staged: Staged, other: Staged) -> bool:
+    """An attempt is staged again if its archive is damaged or may be incomplete, and both files stay."""
+    if staged.attempt != other.attempt:
+        return staged.attempt > other.attempt
+    return (staged.is_intact(), bool(staged.receipt)) > (other.is_intact(), bool(other.receipt))
+
+
 class Stage:
     def __init__(self, directory: Path, array_id: str) -> None:
         self.path = directory / f"{PREFIX}{array_id}"
         self.elements: dict[int, Staged] = {}  # by index
-        found = [match for path in self.path.glob("*") if (match := FILE_NAME.fullmatch(path.name))]
-        for match in sorted(found, key=lambda match: int(match[2])):
-            self.elements[int(match[1])] = Staged(self.path / match[0], int(match[2]), match[3], match[4])
+        if os.path.lexists(self.path):
+            check_directory(self.path)
+            self._load()
+
+    def _load(self) -> None:
+        for path in self.path.glob("*"):
+            if match := FILE_NAME.fullmatch(path.name):
+                index, staged = int(match[1]), Staged(path, int(match[2]), match[3], match[4])
+                if index not in self.elements or is_better(staged, self.elements[index]):
+                    self.elements[index] = staged
 
     def store(self, index: int, attempt: int, response: http.client.HTTPResponse) -> bool:
         """Keep an element's download. Returns whether that has an archive. It is durable after sync()."""
         with files.storing(self.path):
             self.path.parent.mkdir(parents=True, exist_ok=True)
             self.path.mkdir(0o700, exist_ok=True)
+            check_directory(self.path)
             fd, temporary = tempfile.mkstemp(dir=self.path)
         out = open(fd, "wb")
         try:
