@@ -106,8 +106,8 @@ static API_SCHEMA(position_schema, "ReaderPosition", NULL,
 			"its quota, the array waits for the others instead of failing",
 			.max = TAKEN_MAX),
 		  FIELD("output_taken", INTEGER,
-			"The number of ended elements whose output is read. The array waits while "
-			"the others have much, and that output is kept only as cache",
+			"The number of ended elements whose output is read, and so becomes cache. "
+			"The array waits while the others have much",
 			.max = TAKEN_MAX));
 
 static API_SCHEMA(progress_schema, "ReaderProgress", NULL,
