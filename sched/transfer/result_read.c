@@ -24,7 +24,7 @@
 #define VERIFY_WAIT_US   (PEER_TIMEOUT_US / 2)
 #define LARGE_COPY_BYTES (64u << 20)
 
-#define OUTPUT_GONE_TEXT "its worker is gone, and no running scheduler has an intact copy"
+#define OUTPUT_GONE_TEXT "its worker is not running, and no running scheduler has an intact copy"
 
 /* With SOURCE_NONE, the read waits until `round.deadline_us` or until this node's copy is hashed. */
 enum read_source { SOURCE_NONE, SOURCE_DISK, SOURCE_SCHEDULER, SOURCE_WORKER };
@@ -56,6 +56,13 @@ static void end_read(struct transfer *t, struct result_read *read)
 	*read = t->result_reads[--t->result_read_count];
 }
 
+/* A worker that has neither left nor been removed may return with the original. */
+static bool may_have_original_output(const struct transfer *t, const struct result_read *read)
+{
+	return is_of_output(read) &&
+	       state_find(t->config.map, state_key_worker(read->copy.worker), &(struct bytes){0});
+}
+
 static void fail_read(struct transfer *t, struct result_read *read, enum copy_state state)
 {
 	char error[RPC_ERROR_MAX];
@@ -65,7 +72,7 @@ static void fail_read(struct transfer *t, struct result_read *read, enum copy_st
 	else if (result_copy_is_pinned(&read->copy) &&
 		 !(is_of_output(read) && state == COPY_DAMAGED))
 		state = COPY_UNREACHABLE; /* the schedulers may only be busy */
-	const bool is_final = state != COPY_UNREACHABLE;
+	const bool is_final = state != COPY_UNREACHABLE && !may_have_original_output(t, read);
 
 	snprintf(error, sizeof(error), "job %.8s: %s", id_text(read->copy.attempt.job).s,
 		 is_of_output(read) ? OUTPUT_GONE_TEXT : copy_state_reason(state));

@@ -72,15 +72,15 @@ static bool was_taken_with_array(const struct director *d, const struct job_entr
 	       !file_need(d, entry, FILE_RESULTS).for_owner;
 }
 
-/* A copy that is cache may have been evicted, unless it has just been made. */
+/* No audit corrects these records, so the copy may be gone unless a task has just confirmed it. */
 static bool is_enough(const struct director *d, const struct result_copy *copy, bool is_needed,
 		      bool is_new)
 {
 	if (!copy_state_is_stored(copy->state))
 		return false;
-	if (is_needed)
-		return copy->needed && !copy->is_spare &&
-		       move_state_of_copy(copy, d->config.self) == MOVE_DONE;
+	if (is_needed && (!copy->needed || copy->is_spare ||
+			  move_state_of_copy(copy, d->config.self) != MOVE_DONE))
+		return false;
 	return is_new || result_copies_is_on_director(d, copy);
 }
 
