@@ -91,11 +91,12 @@ static void add_to_request(const struct worker *w, enum movable_kind last, bool 
 
 	while (moves->count < RESULT_MOVES_MAX && movable_next_unmoved(&w->spool, last, &at))
 		if ((*at.file.state == MOVE_PENDING) == takes_pending)
-			moves->items[moves->count++] =
-				(struct result_move){.attempt = at.file.attempt,
-						     .state = *at.file.state,
-						     .keep_s = remaining_keep_s(w, &at.file),
-						     .bytes = at.file.bytes};
+			moves->items[moves->count++] = (struct result_move){
+				.attempt = at.file.attempt,
+				.state = *at.file.state,
+				.keep_s = remaining_keep_s(w, &at.file),
+				.bytes = at.file.bytes,
+				.is_needed_output = at.file.kind == MOVABLE_NEEDED_OUTPUT};
 }
 
 uint64_t moves_deadline_us(const struct worker *w)
@@ -143,6 +144,8 @@ static bool apply_state(struct worker *w, const struct result_move *move)
 {
 	struct movable_file file;
 
+	if (move->is_released)
+		needed_output_release(&w->spool, attempt_itself(move->attempt));
 	/* A failure stays, or requests that overlap would start retries without end. */
 	if (move->state == MOVE_PENDING && attempt_is_output(move->attempt))
 		return false;

@@ -8,7 +8,8 @@ CODEC_TABLE(result_move, result_move,
 	    FIELDS_ATTEMPT(attempt),
 	    FIELD_U32(keep_s),
 	    FIELD_ENUM(state, MOVE_STATE_COUNT),
-	    FIELDS_IF_SET(FIELD_U64(bytes)));
+	    FIELDS_IF_SET(FIELD_U64(bytes)),
+	    FIELDS_IF_SET(FIELD_BOOL(is_needed_output), FIELD_BOOL(is_released)));
 
 CODEC(result_moves,
       FIELDS_FENCE(fence),

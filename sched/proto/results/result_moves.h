@@ -50,6 +50,8 @@ struct result_move {
 	uint32_t keep_s;       /* how much longer the worker would keep them */
 	enum move_state state; /* in a request, the last that the worker was told */
 	uint64_t bytes;        /* in a request: about the size of the copy */
+	bool is_needed_output; /* in a request: as far as the worker knows */
+	bool is_released;      /* in the answer to that: it is cache by now */
 };
 
 struct result_moves {

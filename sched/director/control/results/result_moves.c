@@ -164,6 +164,7 @@ void result_moves_handle_request(struct director *d, const struct event *event)
 
 	for (uint32_t i = 0; i < moves.count; i++) {
 		moves.items[i].state = advance(d, &moves.items[i], worker);
+		moves.items[i].is_released = output_moves_releases(d, &moves.items[i]);
 		is_pending |= moves.items[i].state == MOVE_PENDING;
 	}
 	/* A leave waits for as long as it hears that moves are pending. */
