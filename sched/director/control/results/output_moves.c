@@ -56,6 +56,12 @@ static struct output_move_task *find_move(const struct output_moves_state *state
 	return NULL;
 }
 
+/* Cache leaves half of the queue and of the tasks to needed output, whose worker may have a deadline. */
+static uint32_t share_of(const struct copy_task *task, uint32_t limit)
+{
+	return task->spare_action == SPARE_MAKE ? limit / 2 : limit;
+}
+
 bool output_moves_include(const struct director *d, struct attempt attempt)
 {
 	return find_move(d->output_moves, attempt) != NULL;
@@ -108,7 +114,7 @@ static enum move_state queue_move(struct director *d, const struct result_move *
 {
 	struct output_moves_state *state = d->output_moves;
 
-	if (state->count == MOVES_MAX)
+	if (state->count >= share_of(&task, MOVES_MAX))
 		return MOVE_PENDING;
 	if (task.spare_action == SPARE_MAKE && !take_room(d, move->bytes))
 		return MOVE_NO_QUOTA;
@@ -203,6 +209,13 @@ static void drop_abandoned(struct director *d)
 	state->count = kept;
 }
 
+static bool can_start(const struct director *d, const struct output_move_task *move)
+{
+	return move->phase == PHASE_QUEUED &&
+	       d->output_moves->copying_count < share_of(&move->task, TASKS_MAX) &&
+	       result_copies_may_stage(d);
+}
+
 void output_moves_run_tasks(struct director *d, copy_lookup *lookup, void *context)
 {
 	struct output_moves_state *state = d->output_moves;
@@ -210,8 +223,7 @@ void output_moves_run_tasks(struct director *d, copy_lookup *lookup, void *conte
 	drop_abandoned(d);
 	for (struct output_move_task *move = state->moves; move < state->moves + state->count;
 	     move++) {
-		if (move->phase == PHASE_QUEUED && state->copying_count < TASKS_MAX &&
-		    result_copies_may_stage(d)) {
+		if (can_start(d, move)) {
 			move->phase = PHASE_COPYING;
 			state->copying_count++;
 		}
@@ -231,8 +243,7 @@ static uint64_t output_moves_deadline_us(const struct director *d)
 	uint64_t deadline_us = UINT64_MAX;
 
 	for (uint32_t i = 0; i < state->count; i++) {
-		if (state->moves[i].phase == PHASE_QUEUED && state->copying_count < TASKS_MAX &&
-		    result_copies_may_stage(d))
+		if (can_start(d, &state->moves[i]))
 			return d->now_us;
 		deadline_us = min_u64(deadline_us, state->moves[i].asked_us + ABANDON_US);
 	}
