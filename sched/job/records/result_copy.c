@@ -47,7 +47,7 @@ bool result_copy_find(const struct kv *map, struct attempt attempt, struct resul
 	return true;
 }
 
-bool result_copy_has_output(const struct kv *map, struct id job)
+bool result_copy_has_output(const struct kv *map, struct id job, struct id worker)
 {
 	const struct state_key first = result_copy_key((struct attempt){.job = job});
 	const struct bytes prefix = bytes_of(first.data, first.len - sizeof(uint32_t));
@@ -55,7 +55,8 @@ bool result_copy_has_output(const struct kv *map, struct id job)
 	struct result_copy copy;
 
 	while (kv_next(map, key, &key, &record) == OK && bytes_has_prefix(key, prefix))
-		if (result_copy_decode(record, &copy) == OK && attempt_is_output(copy.attempt))
+		if (result_copy_decode(record, &copy) == OK && attempt_is_output(copy.attempt) &&
+		    id_equal(copy.worker, worker) && copy.blob.size > 0)
 			return true;
 	return false;
 }

@@ -36,8 +36,8 @@ MUST_USE enum err result_copy_encode(const struct result_copy *copy, struct buff
 MUST_USE enum err result_copy_decode(struct bytes record, struct result_copy *out);
 /* Returns false unless there is a record for exactly this attempt. */
 bool result_copy_find(const struct kv *map, struct attempt attempt, struct result_copy *out);
-/* Whether any step of the job has a record for its output. */
-bool result_copy_has_output(const struct kv *map, struct id job);
+/* Whether output that any step of the job printed on this worker has been copied. */
+bool result_copy_has_output(const struct kv *map, struct id job, struct id worker);
 /* Whether a scheduler has a copy that it must keep. */
 bool result_copy_is_kept(const struct kv *map, struct attempt attempt);
 

@@ -137,7 +137,7 @@ static void send_status(struct director *d, const struct job_view *view,
 	status.copy_has_failed = copies.has_failed;
 	if (!id_is_none(job.worker)) {
 		status.worker_is_removed = worker_table_is_removed(&d->workers, job.worker) &&
-					   !result_copy_has_output(d->map, job.id);
+					   !result_copy_has_output(d->map, job.id, job.worker);
 		failover_node_name(d, job.worker, status.worker_name);
 	}
 	status.end_reason = job.end_reason;
