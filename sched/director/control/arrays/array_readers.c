@@ -6,6 +6,7 @@
 
 #include "core/base/grow.h"
 #include "core/base/minmax.h"
+#include "sched/director/control/arrays/reader_table.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/results/result_quota.h"
 #include "sched/director/control/results/result_retention.h"
@@ -20,27 +21,6 @@
 /* The limit is this part of a worker's spool_max, or of the number of outputs that it keeps. */
 #define SPOOL_DIVISOR 4u
 #define UNREAD_MAX    2500u
-
-struct mark {
-	uint32_t end_count;
-	uint64_t total_cost; /* of that many ends */
-	uint64_t ended_us;   /* of the last of them */
-};
-
-struct array_reader {
-	struct id array;
-	uint64_t heard_us;
-	uint32_t counted_ends;
-	uint64_t total_cost, taken_cost;
-	uint64_t announced_cost; /* the workers know that so much has been taken */
-	struct mark *marks;      /* of the ends that have not been taken */
-	uint32_t mark_count, mark_capacity;
-};
-
-struct array_readers_state {
-	struct array_reader *readers;
-	uint32_t count, capacity;
-};
 
 static struct array_state *find_array(const struct director *d, struct id job)
 {
@@ -104,7 +84,7 @@ static void add_mark(struct array_reader *reader, uint64_t ended_us)
 		reader->mark_count--;
 	GROW(reader->marks, reader->mark_capacity, reader->mark_count + 1, 16);
 	reader->marks[reader->mark_count++] =
-		(struct mark){reader->counted_ends, reader->total_cost, ended_us};
+		(struct reader_mark){reader->counted_ends, reader->total_cost, ended_us};
 }
 
 static uint32_t count_ends(const struct array_state *array)
@@ -156,19 +136,6 @@ static void drop_taken_marks(struct array_reader *reader, struct array_state *ar
 
 /* --- Readers --- */
 
-static struct array_reader *find_reader(const struct director *d, struct id array)
-{
-	for (uint32_t i = 0; i < d->array_readers->count; i++)
-		if (id_equal(d->array_readers->readers[i].array, array))
-			return &d->array_readers->readers[i];
-	return NULL;
-}
-
-bool array_readers_include(const struct director *d, const struct array_state *array)
-{
-	return find_reader(d, array->job) != NULL;
-}
-
 /* Every worker then asks about all its needed files, so this is not done in each round. */
 static void announce_taken(struct director *d, const struct array_state *array,
 			   struct array_reader *reader)
@@ -192,7 +159,7 @@ static void remove_reader(struct director *d, struct array_reader *reader)
 
 void array_readers_remove(struct director *d, struct array_state *array)
 {
-	struct array_reader *reader = find_reader(d, array->job);
+	struct array_reader *reader = reader_table_find(d, array->job);
 
 	if (!reader)
 		return;
@@ -204,7 +171,7 @@ void array_readers_note_position(struct director *d, struct array_state *array,
 				 uint32_t taken_count)
 {
 	struct array_readers_state *state = d->array_readers;
-	struct array_reader *reader = find_reader(d, array->job);
+	struct array_reader *reader = reader_table_find(d, array->job);
 
 	if (!reader && state->count == READERS_MAX)
 		return;

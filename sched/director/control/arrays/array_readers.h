@@ -13,6 +13,5 @@ extern const struct director_module array_readers_module;
 /* The client has taken the output of so many ended elements. It may then be silent for an hour. */
 void array_readers_note_position(struct director *d, struct array_state *array,
 				 uint32_t taken_count);
-bool array_readers_include(const struct director *d, const struct array_state *array);
 /* The client has left. */
 void array_readers_remove(struct director *d, struct array_state *array);

@@ -2,7 +2,7 @@
 #include "sched/director/control/results/unread_output.h"
 
 #include "core/base/minmax.h"
-#include "sched/director/control/arrays/array_readers.h"
+#include "sched/director/control/arrays/reader_table.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/results/file_need.h"
 #include "sched/director/control/role/failover.h"
@@ -54,7 +54,7 @@ uint64_t unread_output_record_report(const struct director *d, struct job *job, 
 bool unread_output_may_grow(const struct director *d, const struct array_state *array)
 {
 	return file_is_needed(d, array->entry, FILE_OUTPUT) && !array->results.is_output_unwanted &&
-	       !array_readers_include(d, array);
+	       !reader_table_find(d, array->job);
 }
 
 static struct pending_batch *stage_as_cache(struct director *d, struct job_entry *entry,
