@@ -240,18 +240,41 @@ static void complete_request(struct output_merge *m, const struct output_request
 		m->polling = false;
 }
 
-/* A stream is shorter than the index claims, so the job has truncated the file. Treat the current
- * position as its end and go back to polling. */
+/* A stream is shorter than the index claims, for example after a power failure. Treat the current
+ * position as its end, so that the other stream does not wait for it, and go back to polling. */
 static void handle_truncation(struct output_merge *m, const struct output_request *request,
 			      const struct output_chunk *chunk)
 {
-	for (uint32_t stream = 0; stream < STREAM_COUNT && request->index_offset == 0; stream++) {
+	const bool is_poll = request->index_offset > 0;
+
+	for (uint32_t stream = 0; stream < STREAM_COUNT; stream++) {
+		const uint64_t end = m->printed[stream];
+
 		if (request->len[stream] == 0 || chunk->body[stream].len > 0 ||
-		    chunk->offset[stream] != m->printed[stream])
+		    chunk->offset[stream] != end || (is_poll && m->indexed[stream] <= end))
 			continue;
-		m->indexed[stream] = m->printed[stream];
-		m->size_at_seek[stream] = min_u64(m->size_at_seek[stream], m->printed[stream]);
-		m->needs_resync = true;
+		for (uint32_t i = 0; i < m->entry_count; i++)
+			m->entries[i].size[stream] = min_u64(m->entries[i].size[stream], end);
+		m->truncated_from[stream] = max_u64(m->truncated_from[stream], m->indexed[stream]);
+		m->indexed[stream] = end;
+		m->size_at_seek[stream] = min_u64(m->size_at_seek[stream], end);
+		m->needs_resync |= !is_poll;
+		m->serialize =
+			true; /* or each poll could start behind another read that fails so */
+	}
+}
+
+/* The worker does not know the sizes of a lost attempt's output, so only the index shows this gap. */
+static void report_truncation(struct output_merge *m, const struct merge_sink *sink)
+{
+	for (uint32_t stream = 0; stream < STREAM_COUNT; stream++) {
+		const uint64_t size = max_u64(m->truncated_from[stream], m->indexed[stream]);
+
+		if (!m->selected[stream] || m->printed[stream] >= size)
+			continue;
+		sink->on_gap(sink->context, stream, size - m->printed[stream]);
+		m->printed[stream] = size;
+		m->has_gap = true;
 	}
 }
 
@@ -295,6 +318,8 @@ void merge_handle_response(struct output_merge *m, const struct output_request *
 		m->requested[stream] = MAX(m->requested[stream], m->printed[stream]);
 	}
 	m->eof = finished;
+	if (finished)
+		report_truncation(m, sink);
 }
 
 void merge_handle_failure(struct output_merge *m, const struct output_request *request)

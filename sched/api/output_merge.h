@@ -37,8 +37,9 @@ struct output_merge {
 	uint64_t indexed[STREAM_COUNT];      /* size according to the index */
 	uint64_t start_offset[STREAM_COUNT]; /* where emitting started */
 	uint64_t size_at_seek[STREAM_COUNT];
-	uint64_t index_offset;              /* file offset of the last known entry */
-	struct output_index_entry *entries; /* those not yet emitted, and always the last */
+	uint64_t truncated_from[STREAM_COUNT]; /* `indexed`, if the file has proved shorter */
+	uint64_t index_offset;                 /* file offset of the last known entry */
+	struct output_index_entry *entries;    /* those not yet emitted, and always the last */
 	uint32_t entry_count;
 	uint32_t entry_capacity;
 	uint32_t window; /* limits responses to what the queues on their path can hold */
