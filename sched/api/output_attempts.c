@@ -39,6 +39,7 @@ enum output_refusal output_attempts_init(struct output_attempts *a,
 
 	*a = (struct output_attempts){
 		.selection = selection, .status = status, .at = selection->resume};
+	a->highest_attempt = highest_attempt(a);
 	if (a->at.attempt > 0 && a->at.step >= status->step_count)
 		return OUTPUT_NO_SUCH_POSITION;
 	if (selection->attempt > highest_attempt(a))
@@ -147,6 +148,10 @@ static uint32_t first_candidate(const struct output_attempts *a)
 		return a->at.step;
 	if (status->is_gang)
 		return last_attempt(a, 0) > a->at.attempt ? 0 : a->at.step;
+	/* The job may have started over, and caught up again, since the reader last looked. */
+	for (uint32_t step = 0; step < a->at.step; step++)
+		if (last_attempt(a, step) > a->highest_attempt)
+			return step;
 	if (job_state_is_ended(status->state) ||
 	    parallel_steps_find(status->parallel_steps, a->at.step, &parallel))
 		return a->at.step;
@@ -179,6 +184,7 @@ bool output_attempts_advance(struct output_attempts *a)
 		return false;
 	a->at = (struct output_position){
 		.step = step, .attempt = selected > 0 ? selected : last_attempt(a, step)};
+	a->highest_attempt = highest_attempt(a);
 	return true;
 }
 

@@ -33,6 +33,7 @@ struct output_attempts {
 	const struct output_selection *selection;
 	const struct job_status *status;
 	struct output_position at;
+	uint32_t highest_attempt; /* of the job, when `at` was chosen */
 	bool has_history;
 	bool ran_in_attempt[STEPS_MAX]; /* from the job's history, for selection->attempt */
 };
