@@ -10,8 +10,6 @@
 
 #define NAME_ROOM (FILE_NAME_MAX + 1)
 #define LANES     4u
-/* So long after a write the kernel has brought it to the disk by itself. */
-#define WRITTEN_US UINT64_C(35000000)
 
 /* Bytes that were there before a write that is not synced yet. */
 struct undo {
@@ -244,6 +242,16 @@ void files_put(struct files *f, const char *name, struct bytes body)
 	write_at(file, 0, body, false);
 }
 
+void files_write_unsynced(struct files *f, const char *name, uint64_t offset, struct bytes body,
+			  uint64_t now_us)
+{
+	struct file *file = file_make(f, name);
+
+	write_at(file, offset, body, false);
+	file->lazy = true;
+	file->lazy_us = now_us;
+}
+
 static bool is_at_risk(const struct file *f, uint64_t now_us)
 {
 	return f->lazy && now_us < f->lazy_us + WRITTEN_US;
@@ -367,8 +375,10 @@ static enum err perform(struct files *f, const struct operation *op)
 		file = op->lazy ? NULL : file_find(f, op->name);
 		if (file && file->broken)
 			return ERR_NO_SPACE;
-		if (file)
+		if (file) {
 			forget_undo(file);
+			file->lazy = false;
+		}
 		return OK;
 	case EFFECT_PUT:
 		if (op->lazy)

@@ -4,17 +4,21 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sysexits.h>
 
 #include "core/base/must.h"
+#include "sched/job/launch.h"
 #include "sched/keeper/keeper.h"
 #include "sched/proto/messages/keeper_protocol.h"
 #include "sched/worker/spool.h"
 #include "test/sim/checkpoints.h"
 #include "test/sim/file_checks.h"
+#include "test/sim/printing.h"
 #include "test/sim/results.h"
 #include "test/sim/retention_interim.h"
 #include "test/sim/shortages.h"
 #include "test/sim/sim.h"
+#include "test/sim/unpacked.h"
 #include "test/sim/uploads.h"
 #include "test/sim/usage.h"
 
@@ -23,6 +27,8 @@
 #define TERM_US  5000u
 /* In place of a wait status: the command has ended, and its supervisor is saving the files. */
 #define COMMAND_ENDED UINT64_MAX
+/* Likewise: its printer takes a step. */
+#define PRINTS (UINT64_MAX - 1)
 
 struct child {
 	int32_t pid;
@@ -38,7 +44,10 @@ struct child {
 	bool told;         /* to end: what it then says of itself is no good end */
 	bool is_saving;    /* its supervisor has set the mark of end_mark.h */
 	bool is_early; /* it awaits the last part of its upload, so the attempt has not started */
-	struct bytes files; /* owned until then */
+	struct bytes files;    /* owned until then */
+	bool leaves_directory; /* see unpacked.h */
+	struct print_plan plan;
+	struct printer *printer; /* NULL unless it runs `print` */
 };
 
 struct household {
@@ -169,12 +178,16 @@ static void spawn(struct sim *s, struct host *h, const struct spawn_request *how
 			    .by_us = how->start_deadline_us,
 			    .attempt = attempt_of(how->env),
 			    .epoch = epoch_of(how->env)};
+	c->plan = printing_plan(how);
+	c->leaves_directory = unpacked_is_left_by(how);
 	c->is_early = how->is_early;
 	if (c->is_early)
 		c->files = bytes_of(sim_copy(how->files), how->files.len);
 	else
 		check_start(s, h, c, how->files);
 	c->ms = how->argv[1] ? strtoull(how->argv[1], NULL, 10) : 1;
+	if (strcmp(how->argv[0], PACK_COMMAND) == 0)
+		c->ms = 1;
 	c->code = how->argv[1] && how->argv[2] ? strtoull(how->argv[2], NULL, 10) : 0;
 	c->deaf = s->clocks_differ && (c->attempt.job.b[15] & 3) == 0;
 	if (c->code && how->argv[3] && c->attempt.number >= strtoull(how->argv[3], NULL, 10))
@@ -206,6 +219,11 @@ static void run_command(struct sim *s, struct host *h, struct child *c)
 	h->household->started++;
 	truth_born(s, h, &c->attempt, c->epoch);
 	check_jobs(s, c->attempt.job);
+	if (c->plan.size > 0) {
+		c->printer = printer_start(s, h, c->attempt, &c->plan, c->ms);
+		die_later(s, h, c, c->printer->interval_us, PRINTS);
+		return;
+	}
 	files_append(h->files, spool_path(c->attempt, "out").s, BYTES("begun\n"));
 	files_append(h->files, spool_path(c->attempt, "err").s, (struct bytes){0});
 	if (c->pid % 3 == 0) /* these have a supervisor, which takes a quarter of the time */
@@ -373,11 +391,21 @@ static void execute_effects(struct sim *s, struct host *h)
 	arm(s, h);
 }
 
+static void pass_hold(struct household *w, uint64_t now_us)
+{
+	struct output_hold hold;
+	struct child *c = child_of(w, keeper_take_hold(w->keeper, &hold));
+
+	if (c && c->printer)
+		output_limit_hold(&c->printer->limit, &hold, now_us);
+}
+
 static void step(struct sim *s, struct host *h, struct event *e)
 {
 	e->now_us = host_now_us(s, h);
 	e->wall_us = host_wall_us(s, h);
 	keeper_step(h->household->keeper, e, h->household->outbox);
+	pass_hold(h->household, e->now_us);
 	keeper_pass_parts(h->household->keeper, e, pass_parts, &(struct pass_context){s, h},
 			  h->household->outbox);
 	execute_effects(s, h);
@@ -501,6 +529,37 @@ static void command_ends(struct sim *s, struct host *h, int32_t pid)
 	execute_effects(s, h);
 }
 
+static void child_prints(struct sim *s, struct host *h, int32_t pid)
+{
+	struct child *c = child_of(h->household, pid);
+
+	if (!c)
+		return;
+	const enum print_step result = printer_step(s, c->printer);
+	struct event e = {.kind = EVENT_CHILD_OUTPUT,
+			  .exited = {.pid = pid,
+				     .out_size = c->printer->printed[STREAM_OUT],
+				     .err_size = c->printer->printed[STREAM_ERR]}};
+
+	if (result == PRINT_FINISHED)
+		die_later(s, h, c, 0, c->code << 8);
+	else
+		die_later(s, h, c, result == PRINT_WROTE ? c->printer->interval_us : PRINT_WAIT_US,
+			  PRINTS);
+	if (result == PRINT_WROTE && h->household->keeper)
+		step(s, h, &e);
+}
+
+/* The wait status that the job's record must reflect. */
+static int32_t expected_status(const struct child *c, int32_t status)
+{
+	if (status != 0)
+		return status;
+	if (c->told)
+		return SIGTERM;
+	return c->printer && c->printer->has_lost_end ? EX_IOERR << 8 : 0;
+}
+
 static void child_ends(struct sim *s, struct host *h, const struct happening *what)
 {
 	struct household *w = h->household;
@@ -517,13 +576,17 @@ static void child_ends(struct sim *s, struct host *h, const struct happening *wh
 		file_checks_save(h, c->attempt);
 	if (s->checks_retention && what->b != SIGKILL && c->runs)
 		interim_save(s, h, c->attempt);
+	if (c->leaves_directory && what->b == c->code << 8)
+		unpacked_leave(s, h, c->attempt, &e);
 	e.exited.clean = c->pid % 2 == 0 && !c->is_early &&
 			 !files_have(h->files, spool_path(c->attempt, RESULTS_FILE).s) &&
 			 !files_have(h->files, spool_path(c->attempt, CHECKPOINT_FILE).s);
+	if (c->printer)
+		printer_exit(s, c->printer, &e);
 	if (e.exited.clean)
 		files_drop(h->files, spool_path(c->attempt, "").s);
 	if (!c->is_early)
-		truth_ended(s, &c->attempt, c->told && what->b == 0 ? SIGTERM : (int32_t)what->b);
+		truth_ended(s, &c->attempt, expected_status(c, (int32_t)what->b));
 	free((void *)c->files.data);
 	*c = w->child[--w->children];
 	if (w->keeper)
@@ -565,6 +628,8 @@ void keeper_happens(struct sim *s, struct host *h, const struct happening *what)
 	case HAPPEN_CHILD:
 		if (what->b == COMMAND_ENDED)
 			command_ends(s, h, (int32_t)what->a);
+		else if (what->b == PRINTS)
+			child_prints(s, h, (int32_t)what->a);
 		else
 			child_ends(s, h, what);
 		break;
@@ -578,6 +643,8 @@ static void all_gone(struct sim *s, struct household *w)
 	for (size_t i = 0; i < w->children; i++) {
 		if (!w->child[i].is_early)
 			truth_gone(s, &w->child[i].attempt);
+		if (w->child[i].printer)
+			w->child[i].printer->is_running = false;
 		free((void *)w->child[i].files.data);
 	}
 	w->children = 0;

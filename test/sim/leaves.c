@@ -1,4 +1,4 @@
-/* Users store uploads and results, and never release them. Machines leave, several at once and during
+/* Users store uploads, results and arrays' output, and never release them. Machines leave, several at once and during
  * failovers, or crash and are removed. A machine is destroyed as soon as witan lets it go, and the new
  * one may come late or have no room. Disks fill up meanwhile. In even seeds, the cluster begins at the
  * oldest state level, and is upgraded one machine at a time. The checks read only the disks:
@@ -6,7 +6,10 @@
  *  1. A needed file is always on some disk, and at the end it is intact.
  *  2. While the director reports a tolerance of 1, each upload is on two disks.
  *  3. Once all schedulers have room, the tolerance returns, and a leave succeeds.
- *  4. A minute after that, any one disk can be destroyed. */
+ *  4. A minute after that, any one disk can be destroyed.
+ *
+ * The format of a copy of output is witan's own, so output_model.h reads that instead, after each round.
+ * Some rounds also have a directory that could not be packed (unpacked.h). */
 #include "test/sim/leaves.h"
 
 #include <inttypes.h>
@@ -17,7 +20,10 @@
 #include "sched/state/schema_version.h"
 #include "test/sim/database.h"
 #include "test/sim/file_checks.h"
+#include "test/sim/output_model.h"
+#include "test/sim/printing.h"
 #include "test/sim/retention_client.h"
+#include "test/sim/unpacked.h"
 
 #define HOSTS       6u /* the last is the client, and never fails */
 #define SCHEDULERS  3u
@@ -26,6 +32,8 @@
 #define ROUNDS      8u
 #define FILES_MAX   (2 * ROUNDS + 2)
 #define UPLOAD_SIZE 3000u
+#define OUTPUT_SIZE 12000u
+#define ELEMENTS    3u
 #define NO_ROOM     1000u /* as files_max */
 #define TICK_US     (SECOND_US / 10)
 #define WAIT_US     (120 * SECOND_US)
@@ -43,6 +51,8 @@ struct run {
 	struct rng rng;
 	struct needed_file files[FILES_MAX];
 	uint32_t file_count;
+	struct output_model outputs;
+	struct unpacked_directory directory;
 	struct host *full_host; /* or NULL */
 	uint64_t full_until_us;
 	uint32_t upgraded_count; /* of the hosts, in their order */
@@ -149,6 +159,8 @@ static void pass_time(struct run *r, uint64_t duration_us)
 	     r->s->now_us < end_us && !r->s->broken;) {
 		(void)sim_run(r->s, r->s->now_us + TICK_US);
 		check_files(r);
+		unpacked_check(r->s, &r->directory);
+		output_model_check_disks(&r->outputs);
 		if (r->s->now_us >= r->full_until_us)
 			free_disk(r);
 	}
@@ -195,26 +207,82 @@ static void store_upload(struct run *r)
 		r->files[r->file_count++] = file;
 }
 
+static struct job await_success(struct run *r, struct id id)
+{
+	struct job job = {0};
+
+	for (const uint64_t deadline_us = r->s->now_us + WAIT_US;
+	     !r->s->broken && !(truth_job(r->s, id, &job) && job_succeeded(&job));) {
+		if (r->s->now_us > deadline_us)
+			sim_break(r->s, "a job runs", "job %s: %s", id_text(id).s, job.reason);
+		pass_time(r, TICK_US);
+	}
+	return job;
+}
+
 /* Returns the job's worker. */
 static struct host *store_result(struct run *r)
 {
 	struct job_spec spec = {.command = BYTES("\x91\xa4work"), .replicate = one_in(r, 3)};
 	struct needed_file file = {.is_result = true};
-	struct job job = {0};
 
 	spec.exec_options.files.download = BYTES("f\n");
 	file.job = retention_client_submit(r->s, USER_UID, spec);
-	for (const uint64_t deadline_us = r->s->now_us + WAIT_US;
-	     !r->s->broken && !(truth_job(r->s, file.job, &job) && job_succeeded(&job));) {
-		if (r->s->now_us > deadline_us)
-			sim_break(r->s, "a job runs", "job %s: %s", id_text(file.job).s,
-				  job.reason);
-		pass_time(r, TICK_US);
-	}
+	const struct job job = await_success(r, file.job);
+
 	file.blob = file_checks_blob_id(
 		retention_archive((struct attempt){.job = file.job, .number = 1}), USER_UID);
 	r->files[r->file_count++] = file;
 	return host_of_id(r->s, job.worker);
+}
+
+/* Below the latest level, an array's output is cache. */
+static void store_output(struct run *r)
+{
+	AUTO_BUFFER command = BUFFER_INIT(FRAME_MAX);
+	struct job_spec spec = {.array = {.first = 1, .last = ELEMENTS, .step = 1}};
+
+	if (r->upgraded_count < SCHEDULERS + WORKERS)
+		return;
+	printing_encode_command(100, 1, OUTPUT_SIZE, &command);
+	spec.command = buffer_bytes(&command);
+	const struct id array = retention_client_submit(r->s, USER_UID, spec);
+
+	(void)output_model_add_array(&r->outputs, array, ELEMENTS);
+	(void)await_success(r, array);
+}
+
+/* Returns its worker. The round ends with its deletion, or that worker could never leave. */
+static struct host *store_directory(struct run *r)
+{
+	unpacked_submit(r->s, USER_UID, &r->directory);
+	for (const uint64_t deadline_us = r->s->now_us + WAIT_US;
+	     !r->s->broken && !r->directory.worker; pass_time(r, TICK_US))
+		if (r->s->now_us > deadline_us)
+			sim_break(r->s, "a job fails with its files unpacked", "job %s",
+				  id_text(r->directory.job).s);
+	return r->directory.worker;
+}
+
+/* Reading single elements leaves an array unread. */
+static void read_outputs(struct run *r)
+{
+	const uint64_t deadline_us = r->s->now_us + WAIT_US;
+
+	for (uint32_t i = 0; i < r->outputs.array_count; i++)
+		for (uint32_t index = 1; index <= ELEMENTS; index++)
+			(void)output_client_start(
+				r->s, &r->s->host[HOSTS - 1],
+				job_array_element_id(r->outputs.arrays[i].job, index), false,
+				OUTPUT_HOLD_MAX_S);
+	while (!r->s->broken && output_clients_turn(r->s) > 0) {
+		if (r->s->now_us > deadline_us)
+			sim_break(r->s, "every reader ends", "%s", "");
+		pass_time(r, TICK_US);
+	}
+	for (const struct output_client *c = r->s->output_clients; c && !r->s->broken; c = c->next)
+		(void)output_model_check_client(&r->outputs, c);
+	output_clients_close(r->s);
 }
 
 /* --- Administrators and faults --- */
@@ -252,6 +320,8 @@ static void upgrade_next_host(struct run *r)
 	h->level = 0;
 	restart(r, h);
 	await_whole_cluster(r);
+	if (r->upgraded_count == SCHEDULERS + WORKERS)
+		pass_time(r, 15 * SECOND_US); /* for the level to rise */
 }
 
 static bool is_any_leaving(const struct run *r)
@@ -344,8 +414,12 @@ static void make_room(struct run *r, struct host *h)
 static void run_round(struct run *r)
 {
 	store_upload(r);
+	if (one_in(r, 2))
+		store_output(r);
 	struct host *worker = store_result(r);
 
+	if (r->upgraded_count == SCHEDULERS + WORKERS && one_in(r, 4))
+		worker = store_directory(r);
 	if (r->s->broken)
 		return;
 	if (one_in(r, 3))
@@ -356,6 +430,8 @@ static void run_round(struct run *r)
 		leave_together(r);
 	free_disk(r);
 	await_whole_cluster(r);
+	read_outputs(r);
+	unpacked_fetch(r->s, USER_UID, &r->directory);
 	while (r->upgraded_count < SCHEDULERS + WORKERS && !r->s->broken && one_in(r, 2))
 		upgrade_next_host(r);
 	if (one_in(r, 3))
@@ -384,6 +460,7 @@ static void check_recovery(struct run *r)
 /* The worker may restart in between, so that its copies are pinned and become spare again. */
 static void check_spare_copies(struct run *r)
 {
+	store_output(r);
 	struct host *worker = store_result(r);
 
 	pass_time(r, 65 * SECOND_US);
@@ -420,6 +497,7 @@ bool leaves_run(uint64_t seed, const char *store, bool loud)
 	struct run r = {.s = sim_open(seed, HOSTS, SCHEDULERS)};
 	struct sim *s = r.s;
 
+	r.outputs.s = s;
 	s->loud = loud;
 	s->checks_retention = true;
 	if (store && !sim_database_open(s, store))
@@ -439,15 +517,16 @@ bool leaves_run(uint64_t seed, const char *store, bool loud)
 	check_recovery(&r);
 	check_spare_copies(&r);
 	fetch_results(&r);
+	read_outputs(&r);
 	retention_client_close();
 
 	const bool passed = !s->broken;
 
-	printf("seed %" PRIu64
-	       ": at %.0f s: %u files; %u left, %u stayed, %u removed, %u not: %s %s\n",
-	       seed, (double)s->now_us / SECOND_US, r.file_count, r.left_count, r.stayed_count,
-	       r.removed_count, r.refused_count, passed ? "nothing was lost" : s->broken,
-	       s->broken_text);
+	printf("seed %" PRIu64 ": at %.0f s: %u files, %u reads of copied output; %u left, %u "
+	       "stayed, %u removed, %u not: %s %s\n",
+	       seed, (double)s->now_us / SECOND_US, r.file_count, r.outputs.copy_read_count,
+	       r.left_count, r.stayed_count, r.removed_count, r.refused_count,
+	       passed ? "nothing was lost" : s->broken, s->broken_text);
 	sim_close(s);
 	return passed;
 }

@@ -13,6 +13,7 @@
  * sim --sharing N       N workers pass an upload on over limited links; with --faults, also bad ones
  * sim --results         copies of result files and their dependents, with lost nodes
  * sim --leaves          machines leave or are removed, and no needed file goes with them
+ * sim --output          readers of output, and unread arrays, compared with what was printed
  * sim --retention       how long results are kept, compared with a model of the rule
  * sim --checkpoints     checkpoints, and the results of drained workers, with crashes
  * sim --cuts            every single cut link among three schedulers and two workers, and blocked UDP
@@ -37,6 +38,7 @@
 #include "test/sim/keys.h"
 #include "test/sim/leaves.h"
 #include "test/sim/mix.h"
+#include "test/sim/output.h"
 #include "test/sim/owners.h"
 #include "test/sim/replace.h"
 #include "test/sim/reservations.h"
@@ -55,6 +57,7 @@ struct wish {
 	bool keys;
 	bool uploads;
 	bool leaves;
+	bool output;
 	bool results;
 	bool retention;
 	bool checkpoints;
@@ -358,7 +361,7 @@ static int mixed_seeds(const struct wish *w)
 {
 	if (w->store || w->secure || w->gangs || w->picky || w->owners || w->uploads ||
 	    w->results || w->leaves || w->retention || w->checkpoints || w->clocks || w->refusals ||
-	    w->restarts || w->shortages) {
+	    w->restarts || w->shortages || w->output) {
 		fprintf(stderr, "sim: with --mix, the seed chooses the features and the store\n");
 		return 64;
 	}
@@ -416,6 +419,8 @@ int main(int argc, char **argv)
 			w.results = true;
 		else if (!strcmp(word, "--leaves"))
 			w.leaves = true;
+		else if (!strcmp(word, "--output"))
+			w.output = true;
 		else if (!strcmp(word, "--retention"))
 			w.retention = true;
 		else if (!strcmp(word, "--checkpoints"))
@@ -509,6 +514,8 @@ int main(int argc, char **argv)
 		return each_seed(&w, results_run);
 	if (w.leaves)
 		return each_seed(&w, leaves_run);
+	if (w.output)
+		return !output_run(w.seed, w.seeds, w.store, w.loud);
 	if (w.retention)
 		return !retention_run(w.seed, w.seeds, w.store, w.loud);
 	if (w.checkpoints)

@@ -163,6 +163,21 @@ struct id retention_client_submit(struct sim *s, uint32_t uid, struct job_spec s
 	return response.job;
 }
 
+struct id retention_client_pack(struct sim *s, uint32_t uid, struct id job)
+{
+	struct job_pack_request request = {0};
+	struct submit_response response;
+	struct bytes body;
+
+	id_format(job, request.prefix);
+	snprintf(request.key, sizeof(request.key), "pack at %" PRIu64, s->now_us);
+	must_ok(job_pack_request_encode(&request, &arguments));
+	if (!ask_director(s, uid, RPC_JOB_PACK, &body))
+		return id_none;
+	must_ok(submit_response_decode(body, &response));
+	return response.job;
+}
+
 bool retention_client_cancel(struct sim *s, uint32_t uid, struct id job)
 {
 	struct bytes body;
@@ -217,6 +232,15 @@ static bool release(struct sim *s, uint32_t uid, struct id job, enum rpc_method 
 bool retention_client_delete(struct sim *s, uint32_t uid, struct id job)
 {
 	return release(s, uid, job, RPC_RESULTS_DELETE, (struct results_release_request){0});
+}
+
+bool retention_client_release_output(struct sim *s, uint32_t uid, struct id array)
+{
+	struct job job;
+
+	return truth_job(s, array, &job) &&
+	       release(s, uid, array, RPC_OUTPUT_RELEASE,
+		       (struct results_release_request){.receipt = job_ended_us(&job)});
 }
 
 bool retention_client_administer(struct sim *s, const struct host *worker, const char *action,

@@ -36,12 +36,16 @@ void retention_client_close(void);
 
 /* Returns id_none if the job is refused. */
 struct id retention_client_submit(struct sim *s, uint32_t uid, struct job_spec spec);
+/* Submits the job that packs another's directory. Likewise. */
+struct id retention_client_pack(struct sim *s, uint32_t uid, struct id job);
 /* These return whether the director agreed. */
 bool retention_client_cancel(struct sim *s, uint32_t uid, struct id job);
 bool retention_client_act(struct sim *s, uint32_t uid, struct id job, enum job_action action);
 bool retention_client_requeue(struct sim *s, uint32_t uid, struct id job);
 bool retention_client_upload(struct sim *s, uint32_t uid, struct bytes content);
 bool retention_client_delete(struct sim *s, uint32_t uid, struct id job);
+/* Report that all of an array's output has been read. */
+bool retention_client_release_output(struct sim *s, uint32_t uid, struct id array);
 bool retention_client_administer(struct sim *s, const struct host *worker, const char *action,
 				 bool force);
 bool retention_client_is_replicated(struct sim *s, struct id job);

@@ -207,14 +207,16 @@ struct sim {
 	uint32_t local_uid;            /* of new local clients, if `secure` or `owners` is set */
 	const char *local_account;     /* its name, or NULL */
 	struct truth *truth;
-	struct reservations *reservations; /* NULL if no job has a size */
-	struct owners *owners;             /* NULL if all jobs have one owner and no limits */
-	struct mix *mix;                   /* NULL without --mix */
-	struct file_clients *file_clients; /* likewise */
-	struct file_checks *file_checks;   /* likewise */
-	bool checks_retention;             /* --retention */
-	struct sim_database *database;     /* NULL with the embedded store */
-	struct reign *reign;               /* [REIGNS], by term */
+	struct reservations *reservations;    /* NULL if no job has a size */
+	struct owners *owners;                /* NULL if all jobs have one owner and no limits */
+	struct mix *mix;                      /* NULL without --mix */
+	struct file_clients *file_clients;    /* likewise */
+	struct file_checks *file_checks;      /* likewise */
+	bool checks_retention;                /* jobs save what retention_client.h says */
+	struct printer *printers;             /* printing.h */
+	struct output_client *output_clients; /* output_client.h */
+	struct sim_database *database;        /* NULL with the embedded store */
+	struct reign *reign;                  /* [REIGNS], by term */
 
 	/* chaos */
 	uint64_t chaos_until_us;
@@ -361,6 +363,9 @@ void drill(struct sim *s, struct host *h);
 void leave(struct sim *s, struct host *h);
 
 /* --- disk.c --- */
+/* So long after a write the kernel has brought it to the disk by itself. */
+#define WRITTEN_US UINT64_C(35000000)
+
 struct files *files_open(void);
 void files_close(struct files *f);
 void disk_effect(struct sim *s, struct host *h, const struct effect *e);
@@ -374,6 +379,9 @@ struct disk_reader disk_of(struct host *h);
 /* At once and for good: what a child writes, what a test plants. */
 void files_append(struct files *f, const char *name, struct bytes body);
 void files_put(struct files *f, const char *name, struct bytes body);
+/* A power failure within WRITTEN_US may shorten or delete the file, unless it is synced. */
+void files_write_unsynced(struct files *f, const char *name, uint64_t offset, struct bytes body,
+			  uint64_t now_us);
 void files_drop(struct files *f, const char *name);
 bool files_have(const struct files *f, const char *name);
 /* What counts its lives is as it was so many lives ago. */

@@ -10,6 +10,7 @@
 #include "core/base/must.h"
 #include "net/transport/link.h"
 #include "test/sim/cuts.h"
+#include "test/sim/output_client.h"
 #include "test/sim/sim.h"
 #include "test/sim/trial.h"
 
@@ -404,6 +405,9 @@ static void stream_happens(struct sim *s, const struct happening *what)
 		if (what->bytes && person_read(s, t->number, bytes_of(what->bytes, what->len)))
 			return;
 		if (what->bytes && trial_read(t->number, bytes_of(what->bytes, what->len)))
+			return;
+		if (what->bytes &&
+		    output_clients_read(s, t->number, bytes_of(what->bytes, what->len)))
 			return;
 		if (what->bytes)
 			load_read(s, t->number, bytes_of(what->bytes, what->len));

@@ -12,7 +12,9 @@
 #include "test/sim/agents.h"
 #include "test/sim/database.h"
 #include "test/sim/idle.h"
+#include "test/sim/output_client.h"
 #include "test/sim/owners.h"
+#include "test/sim/printing.h"
 #include "test/sim/reservations.h"
 #include "test/sim/restarts.h"
 #include "test/sim/secure.h"
@@ -745,6 +747,8 @@ void sim_close(struct sim *s)
 		free(s->old[i].bytes);
 	sim_database_close(s);
 	load_close(s);
+	output_clients_close(s);
+	printing_close(s);
 	person_close(s);
 	crier_close(s);
 	secure_close(s);
