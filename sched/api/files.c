@@ -93,7 +93,8 @@ CODEC(results_request,
       FIELD_U32(cursor),
       FIELDS_IF_SET(FIELD_BOOL(confirms)),
       FIELDS_IF_SET(FIELD_U32(awaited_end)),
-      FIELDS_IF_SET(FIELD_U32(awaited_output)));
+      FIELDS_IF_SET(FIELD_U32(awaited_output)),
+      FIELDS_IF_SET(FIELD_BOOL(has_missed_output)));
 
 CODEC_TABLE(result_source, result_source,
 	    FIELD_ID(attempt.job),

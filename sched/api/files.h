@@ -125,6 +125,7 @@ struct results_request {
 	/* With `awaited_end`, the same for the elements' output; the array waits if the owner falls
 	 * behind. 0 if the owner takes no output, or has stopped. */
 	uint32_t awaited_output;
+	bool has_missed_output; /* the owner could not read some of that, so no more is released */
 };
 
 /* As `awaited_end`: the owner has stopped gathering. */

@@ -64,6 +64,7 @@ static void add_result(struct array_output *a, const struct follow_result *resul
 {
 	a->incomplete_count += follow_has_gap(result);
 	a->is_lost = a->is_lost || result->output_lost;
+	a->rounds->has_missed_output |= result->worker_is_silent;
 	a->is_cut = a->is_cut || result->output_cut;
 }
 

@@ -52,7 +52,8 @@ static struct bytes encode_announcement(const struct element_rounds *r)
 	struct results_request request = {.confirms = true,
 					  .awaited_end = awaited_end,
 					  .awaited_output =
-						  r->takes_output ? r->taken_count + 1 : 0};
+						  r->takes_output ? r->taken_count + 1 : 0,
+					  .has_missed_output = r->has_missed_output};
 
 	id_format(r->job.job, request.prefix);
 	return ARGUMENTS(results_request_encode, &request);

@@ -39,6 +39,7 @@ struct element_rounds {
 	uint32_t pause_ms, busy_pause_ms;
 	bool confirms, takes_output;
 	uint32_t taken_count;   /* of so many ended elements, the output has been taken */
+	bool has_missed_output; /* the caller sets it, to have such output kept */
 	uint32_t handled_count; /* so many ended elements have been confirmed, or cannot be */
 };
 

@@ -404,6 +404,8 @@ static int visit_batch(struct gatherer *g, struct batch *batch)
 		mark_ended(g, copied[i]);
 		if (copied[i]->gap != GAP_UNREACHABLE)
 			early_output_drop(&g->early_output, copies[i].download.job);
+		if (copied[i]->gap == GAP_UNREACHABLE || copied[i]->gap == GAP_OTHER)
+			g->rounds.has_missed_output = true;
 	}
 	return code;
 }

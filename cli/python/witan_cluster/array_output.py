@@ -84,6 +84,8 @@ class ArrayOutput:
         taken: dict[int, int] = {}
         while rounds.begin():
             yield from self._take(rounds.find_ended(), taken)
+            if self._gaps:
+                rounds.mark_output_missed()
             rounds.mark_taken()
             rounds.pause()
         yield from self._take(list(list_elements(rounds.transport, rounds.id)), taken)

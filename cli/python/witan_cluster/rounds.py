@@ -66,6 +66,8 @@ class Rounds:
 
     def __enter__(self) -> Rounds:
         self._position[f"{self._kind}_taken"] = 0
+        if self._kind == "output":
+            self._position.pop("output_missed", None)
         return self
 
     def __exit__(self, kind: type[BaseException] | None, *_: object) -> None:
@@ -137,6 +139,10 @@ class Rounds:
     def mark_taken(self) -> None:
         """Every element that this round has counted is taken, or cannot be."""
         self._position[f"{self._kind}_taken"] = count_ended(self.status)
+
+    def mark_output_missed(self) -> None:
+        """The cluster then keeps it, because its worker may return."""
+        self._position["output_missed"] = True
 
     def pause(self) -> None:
         """It gets longer while no element ends."""

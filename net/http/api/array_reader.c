@@ -87,6 +87,7 @@ static void on_job(struct api_call *call, struct bytes body)
 	r->request.confirms = true;
 	r->request.awaited_end = awaited_end(call, "files_taken", AWAITED_END_NONE);
 	r->request.awaited_output = awaited_end(call, "output_taken", 0);
+	r->request.has_missed_output = value_bool(call->input, "output_missed");
 	api_rpc(call, RPC_JOB_RESULTS, results_request_encode(&r->request, api_arguments(call)),
 		on_announced);
 }
@@ -108,7 +109,9 @@ static API_SCHEMA(position_schema, "ReaderPosition", NULL,
 		  FIELD("output_taken", INTEGER,
 			"The number of ended elements whose output is read, and so becomes cache. "
 			"The array waits while the others have much",
-			.max = TAKEN_MAX));
+			.max = TAKEN_MAX),
+		  FIELD("output_missed", BOOL,
+			"Some of that output could not be read, so no more becomes cache"));
 
 static API_SCHEMA(progress_schema, "ReaderProgress", NULL,
 		  FIELD("job", OBJECT, "The array", .schema = &job_schema, .required = true),

@@ -141,7 +141,8 @@ static void note_gathering(struct director *d, const struct job_view *view,
 		array->awaited_end = args->awaited_end;
 		array->awaited_us = d->now_us;
 		if (args->awaited_output != 0)
-			array_readers_note_position(d, array, args->awaited_output - 1);
+			array_readers_note_position(d, array, args->awaited_output - 1,
+						    args->has_missed_output);
 		else
 			array_readers_remove(d, array);
 	}

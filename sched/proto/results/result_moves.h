@@ -36,7 +36,7 @@ enum move_state {
 	MOVE_STATE_COUNT,
 };
 
-/* Only in held_results: added to the state of a move of output that has failed. */
+/* Only in held_results: added to the state of output, unless that is MOVE_PENDING. */
 #define MOVE_OF_OUTPUT 0x80u
 
 /* Whether the director tries again in each round. */

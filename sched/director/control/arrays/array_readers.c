@@ -119,19 +119,21 @@ static void count_new_ends(const struct director *d, const struct array_state *a
 		add_mark(reader, ended_us);
 }
 
-static void drop_taken_marks(struct array_reader *reader, struct array_state *array,
-			     uint32_t taken_count)
+/* Returns the stamp of the last end that they cover, or 0 if there are none. */
+static uint64_t drop_taken_marks(struct array_reader *reader, uint32_t taken_count)
 {
 	uint32_t passed = 0;
 
 	while (passed < reader->mark_count && reader->marks[passed].end_count <= taken_count)
 		passed++;
 	if (passed == 0)
-		return;
-	reader->taken_cost = reader->marks[passed - 1].total_cost;
-	array->taken_us = reader->marks[passed - 1].ended_us;
+		return 0;
+	const struct reader_mark last = reader->marks[passed - 1];
+
+	reader->taken_cost = last.total_cost;
 	reader->mark_count -= passed;
 	memmove(reader->marks, reader->marks + passed, reader->mark_count * sizeof(*reader->marks));
+	return last.ended_us;
 }
 
 /* --- Readers --- */
@@ -168,7 +170,7 @@ void array_readers_remove(struct director *d, struct array_state *array)
 }
 
 void array_readers_note_position(struct director *d, struct array_state *array,
-				 uint32_t taken_count)
+				 uint32_t taken_count, bool has_missed)
 {
 	struct array_readers_state *state = d->array_readers;
 	struct array_reader *reader = reader_table_find(d, array->job);
@@ -183,7 +185,11 @@ void array_readers_note_position(struct director *d, struct array_state *array,
 			.counted_ends = (uint32_t)min_u64(taken_count, count_ends(array))};
 	}
 	reader->heard_us = d->now_us;
-	drop_taken_marks(reader, array, taken_count);
+	const uint64_t taken_us = drop_taken_marks(reader, taken_count);
+
+	if (taken_us == 0 || has_missed)
+		return;
+	array->taken_us = taken_us;
 	if (reader->taken_cost - reader->announced_cost >= COST_LIMIT / 2)
 		announce_taken(d, array, reader);
 }

@@ -10,8 +10,9 @@
 
 extern const struct director_module array_readers_module;
 
-/* The client has taken the output of so many ended elements. It may then be silent for an hour. */
+/* The client has taken the output of so many ended elements. It may then be silent for an hour. If it
+ * has missed some, as of a worker that is down, that and all later output stays needed. */
 void array_readers_note_position(struct director *d, struct array_state *array,
-				 uint32_t taken_count);
+				 uint32_t taken_count, bool has_missed);
 /* The client has left. */
 void array_readers_remove(struct director *d, struct array_state *array);

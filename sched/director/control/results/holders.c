@@ -39,7 +39,7 @@ static struct sole_files end_search(struct search *search)
 	return search->found;
 }
 
-static void add_job(struct search *search, struct id job, enum move_state state)
+static void add_job(struct search *search, struct id job, uint32_t state)
 {
 	const uint8_t byte = (uint8_t)state;
 
@@ -129,12 +129,29 @@ static enum move_state state_of_sources(const struct search *search, const struc
 	return MOVE_DONE;
 }
 
-static enum move_state state_of_output(const struct search *search, const struct job_entry *entry)
+static uint8_t state_of_output(const struct search *search, const struct job_entry *entry)
 {
 	struct result_source sources[STEPS_MAX];
 	const uint32_t count = search->owner ? 0 : list_needed_output(search->d, entry, sources);
+	const enum move_state state = state_of_sources(search, entry, sources, count);
 
-	return state_of_sources(search, entry, sources, count);
+	return (uint8_t)(state == MOVE_DONE || state == MOVE_PENDING ? state
+								     : state | MOVE_OF_OUTPUT);
+}
+
+/* Leaves out the steps and tasks whose archives are empty or released. A dependent may want even those. */
+static uint32_t list_kept_archives(const struct director *d, const struct job_entry *entry,
+				   const struct job *job, struct result_source out[STEPS_MAX])
+{
+	const uint32_t count = result_sources_list(job, out);
+	uint32_t kept = 0;
+
+	if (file_need(d, entry, FILE_RESULTS).for_dependent)
+		return count;
+	for (uint32_t i = 0; i < count; i++)
+		if (result_sources_is_kept(job, &out[i]))
+			out[kept++] = out[i];
+	return kept;
 }
 
 static enum move_state state_of_job(const struct search *search, const struct job_entry *entry)
@@ -150,7 +167,8 @@ static enum move_state state_of_job(const struct search *search, const struct jo
 	if (search->owner &&
 	    (!entry->ended || !owner_allows_job(search->d->map, &job, search->owner)))
 		return MOVE_DONE;
-	return state_of_sources(search, entry, sources, result_sources_list(&job, sources));
+	return state_of_sources(search, entry, sources,
+				list_kept_archives(search->d, entry, &job, sources));
 }
 
 static void search_worker(struct search *search)
@@ -268,7 +286,8 @@ static uint32_t list_sources(const struct director *d, const struct job_entry *e
 	struct job job;
 
 	if (!results_are_in_last_attempt(entry))
-		return txn_read_job(d, entry, &job) == OK ? result_sources_list(&job, out) : 0;
+		return txn_read_job(d, entry, &job) == OK ? list_kept_archives(d, entry, &job, out)
+							  : 0;
 	out[0] = (struct result_source){.attempt = job_entry_attempt(entry),
 					.worker = entry->worker_id};
 	return 1;

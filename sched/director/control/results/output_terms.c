@@ -1,12 +1,14 @@
 /* Begins the term of an array's unread output, and tells when it ends. */
 #include "sched/director/control/results/output_terms.h"
 
+#include "core/base/clock_step.h"
 #include "core/base/minmax.h"
 #include "sched/api/files.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/results/result_records.h"
 #include "sched/director/control/role/running_time.h"
 #include "sched/director/control/role/schema_upgrade.h"
+#include "sched/director/control/stamps.h"
 
 static bool has_expired(const struct director *d, const struct array_state *array)
 {
@@ -16,9 +18,19 @@ static bool has_expired(const struct director *d, const struct array_state *arra
 	       running_time_us(d) > until_us;
 }
 
-static uint64_t released_us(const struct array_state *array)
+/* A stamp from before the clock was set back would also cover elements that have yet to end. */
+static bool is_ahead(const struct director *d, uint64_t stamp_us)
 {
-	return max_u64(array->results.output_released_us, array->taken_us);
+	return stamp_us > max_u64(d->wall_us, txn_last_stamp(d)) + CLOCK_STEP_MIN_US;
+}
+
+static uint64_t released_us(const struct director *d, const struct array_state *array)
+{
+	const uint64_t recorded_us = array->results.output_released_us;
+	const bool is_valid = array->results.is_output_unwanted || !is_ahead(d, recorded_us);
+
+	return max_u64(is_valid ? recorded_us : 0,
+		       is_ahead(d, array->taken_us) ? 0 : array->taken_us);
 }
 
 bool output_terms_is_needed(const struct director *d, const struct job_entry *entry)
@@ -26,14 +38,14 @@ bool output_terms_is_needed(const struct director *d, const struct job_entry *en
 	const struct array_state *array = job_index_as_array(&d->jobs, entry);
 
 	if (array)
-		return array->last_output_us > released_us(array) && !has_expired(d, array) &&
+		return array->last_output_us > released_us(d, array) && !has_expired(d, array) &&
 		       results_fate(d, entry) != RESULTS_DELETED;
 	if (entry->unread_kib == 0)
 		return false;
 	array = job_index_parent_array(&d->jobs, entry);
 	if (!array || !entry->ended)
 		return true;
-	return entry->ended_us > released_us(array) && !has_expired(d, array) &&
+	return entry->ended_us > released_us(d, array) && !has_expired(d, array) &&
 	       results_fate(d, entry) != RESULTS_DELETED;
 }
 
@@ -68,15 +80,15 @@ const struct job *output_terms_observe(struct director *d, const struct job_entr
 
 	if (!array)
 		return job;
-	const bool has_taken =
-		array->last_output_us > 0 && array->taken_us > job->results.output_released_us;
+	const bool is_outdated = array->last_output_us > 0 && !job->results.is_output_unwanted &&
+				 released_us(d, array) != job->results.output_released_us;
 	const bool ends_or_resumes = entry->ended != job_state_is_ended(job->state);
 
-	if (!has_taken && !ends_or_resumes)
+	if (!is_outdated && !ends_or_resumes)
 		return job;
 	*copy = *job;
-	if (has_taken)
-		copy->results.output_released_us = array->taken_us;
+	if (is_outdated)
+		copy->results.output_released_us = released_us(d, array);
 	if (ends_or_resumes && entry->ended)
 		void_term(d, array, copy);
 	else if (ends_or_resumes)

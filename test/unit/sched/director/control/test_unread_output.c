@@ -114,6 +114,48 @@ static bool is_needed(struct world *w, struct id array, uint32_t index)
 	return entry && file_is_needed(d, entry, FILE_OUTPUT);
 }
 
+static void announce_taken(struct world *w, struct id array, uint32_t count, bool has_missed)
+{
+	struct results_request request = {.confirms = true,
+					  .awaited_end = AWAITED_END_NONE,
+					  .awaited_output = count + 1,
+					  .has_missed_output = has_missed};
+	struct buffer body = BUFFER_INIT(FILE_MESSAGE_MAX);
+
+	id_format(array, request.prefix);
+	(void)ask(w, RPC_JOB_RESULTS, 1000, results_request_encode(&request, &body), &body);
+	world_pump(w);
+}
+
+static void a_reader_releases_only_what_it_has_taken(void **state)
+{
+	struct world *w = *state;
+	const struct id array = submit_array(w, 4);
+
+	announce_taken(w, array, 0, false);
+	assert_true(end_element(w, array, 1, LARGE) && end_element(w, array, 2, LARGE));
+	announce_taken(w, array, 1, false);
+	assert_false(is_needed(w, array, 1));
+	assert_true(is_needed(w, array, 2));
+	announce_taken(w, array, 2, true);
+	assert_true(is_needed(w, array, 2));
+}
+
+static void a_corrected_clock_releases_no_later_output(void **state)
+{
+	struct world *w = *state;
+	const struct id array = submit_array(w, 4);
+
+	w->wall_us += 60 * MINUTE_US;
+	announce_taken(w, array, 0, false);
+	assert_true(end_element(w, array, 1, LARGE));
+	announce_taken(w, array, 1, false);
+	w->wall_us -= 60 * MINUTE_US;
+	pass(w, 3, SECOND_US);
+	assert_true(end_element(w, array, 2, LARGE));
+	assert_true(is_needed(w, array, 2));
+}
+
 static void the_term_counts_seven_days_of_running_time(void **state)
 {
 	struct world *w = *state;
@@ -248,6 +290,10 @@ static void only_the_owner_releases_output(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test_setup_teardown(a_reader_releases_only_what_it_has_taken,
+						open_world, close_world),
+		cmocka_unit_test_setup_teardown(a_corrected_clock_releases_no_later_output,
+						open_world, close_world),
 		cmocka_unit_test_setup_teardown(the_term_counts_seven_days_of_running_time,
 						open_world, close_world),
 		cmocka_unit_test_setup_teardown(an_array_whose_records_fill_their_quota_fails,
