@@ -203,6 +203,9 @@ static void handle_scheduler(struct transfer *t, uint32_t index)
 	if (peer->is_live != t->schedulers[index].live) {
 		peer->is_live = t->schedulers[index].live;
 		memset(peer->answers, 0, ledger->count * sizeof(*peer->answers));
+		/* It may have had the second copy of a file that is new. */
+		for (uint32_t slot = 0; slot < ledger->count && !peer->is_live; slot++)
+			ledger->entries[slot].trusted_until_us = 0;
 		ledger_handle_change(t);
 	}
 	ask_again(ledger, peer); /* it may have restarted */
