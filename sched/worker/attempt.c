@@ -376,6 +376,9 @@ void attempt_handle_report_ack(struct worker *w, const struct event *event, stru
 		w->next_retention_us = 0;
 		buffer_fini(&entry->out_tail);
 		buffer_fini(&entry->err_tail);
+		/* Only the status file records these two needs, so it must survive a power failure. */
+		const bool needs_sync = ack.keep_output || entry->unpacked_directory.len > 0;
+
 		/* A retry needs their room, so ask at once whether they are to stay. */
 		w->spool.results_changed |= entry->unpacked_directory.len > 0;
 		buffer_fini(&entry->unpacked_directory);
@@ -394,7 +397,7 @@ void attempt_handle_report_ack(struct worker *w, const struct event *event, stru
 		if (entry->clean && entry->code == 0 && entry->signal == 0)
 			status_written(w, entry, OK, outbox); /* no status file is needed */
 		else
-			write_status(w, entry, true, outbox);
+			write_status(w, entry, !needs_sync, outbox);
 	} else if (entry->state > SPOOL_ENDED) {
 		entry->next_report_us = UINT64_MAX;
 		entry->may_be_resent = false;

@@ -336,7 +336,6 @@ static void cut_power(struct run *r, struct host *h)
 	narrate(r, "the power fails", h);
 	output_model_check_disks(&r->model);
 	output_model_note_power_loss(&r->model, h);
-	unpacked_note_power_loss(r->s, h, &r->directory);
 	host_power(r->s, h);
 	pass_up_to(r, 30);
 	host_start(r->s, h);

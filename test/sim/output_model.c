@@ -24,11 +24,11 @@ static bool is_on(const struct printer *p, const struct host *h)
 	return id_equal(p->node, h->identity.id);
 }
 
-/* Output is never synced. A known fault: neither is the status file that records its need. */
+/* A known fault: output is never synced. */
 void output_model_note_power_loss(struct output_model *m, const struct host *h)
 {
 	for (struct printer *p = m->s->printers; p; p = p->next) {
-		const uint64_t written_us = max_u64(p->active_us, p->final_us) + WRITTEN_US;
+		const uint64_t written_us = p->active_us + WRITTEN_US;
 
 		if (is_on(p, h) && (p->is_running || m->s->now_us < written_us + MARGIN_US))
 			p->is_forfeited = true;
@@ -160,7 +160,6 @@ void output_model_check_disks(struct output_model *m)
 
 		if (becomes_final) {
 			p->is_final = true;
-			p->final_us = m->s->now_us;
 			p->is_beyond_quota = is_beyond_quota(m, p);
 		}
 		if (goes)

@@ -26,7 +26,6 @@ struct printer {
 	bool is_final;     /* its job has ended with this attempt */
 	bool is_forfeited; /* by a forced removal, or a power failure before it was on the disk */
 	bool is_beyond_quota; /* so it is cache, even if it is an unread element */
-	uint64_t final_us;    /* when it became so */
 	uint64_t deleted_us;  /* from its worker; 0 while it is there */
 
 	/* Private */

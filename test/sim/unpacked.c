@@ -47,7 +47,6 @@ static void note_failure(struct sim *s, struct unpacked_directory *d)
 	    job.end_reason != END_REASON_DATA_LOSS)
 		return;
 	d->attempt = job_attempt(&job);
-	d->failed_us = s->now_us;
 	d->worker = host_of_id(s, job.worker);
 }
 
@@ -59,14 +58,6 @@ void unpacked_check(struct sim *s, struct unpacked_directory *d)
 			  !files_have(d->worker->files, spool_path(d->attempt, KEPT_FILE).s)))
 		sim_break(s, "files that could not be packed are on a disk that stays",
 			  "job %s on host %u", id_text(d->job).s, d->worker->index);
-}
-
-/* A known fault: only the attempt's status file records the need, and it is not synced. */
-void unpacked_note_power_loss(struct sim *s, const struct host *h, struct unpacked_directory *d)
-{
-	unpacked_check(s, d);
-	if (d->worker == h && s->now_us < d->failed_us + WRITTEN_US + SECOND_US)
-		*d = (struct unpacked_directory){0};
 }
 
 /* The request is refused until the worker has attached to the director. */

@@ -10,7 +10,6 @@
 struct unpacked_directory {
 	struct id job; /* id_none: there is none */
 	struct attempt attempt;
-	uint64_t failed_us;
 	struct host *worker; /* once the job has failed with it */
 };
 
@@ -18,8 +17,6 @@ struct unpacked_directory {
 void unpacked_submit(struct sim *s, uint32_t uid, struct unpacked_directory *out);
 /* Call often. */
 void unpacked_check(struct sim *s, struct unpacked_directory *d);
-/* Call before it happens. */
-void unpacked_note_power_loss(struct sim *s, const struct host *h, struct unpacked_directory *d);
 /* Fetch its files, delete it and clear `d`. Its worker must be up. */
 void unpacked_fetch(struct sim *s, uint32_t uid, struct unpacked_directory *d);
 
