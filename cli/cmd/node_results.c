@@ -77,7 +77,7 @@ static void print_jobs(const struct held_results *results)
 		const uint32_t state = held_results_state(results, i);
 
 		if (state & MOVE_OF_OUTPUT)
-			fprintf(stderr, "  witan job show %s  # its array's unread output: %s\n",
+			fprintf(stderr, "  witan job show %s  # its unread output: %s\n",
 				id_text(job).s, move_state_reason(state));
 		else if (!id_is_none(job))
 			fprintf(stderr, "  witan job %s %s%s%s\n",
@@ -226,7 +226,7 @@ static void warn_of_uncopied_output(const struct held_results *results)
 
 	if (uncopied->count > 0)
 		fail(EXIT_OK,
-		     "warning: the unread output of %u job(s), such as %.8s, stays on %s, and "
+		     "warning: the output of %u job(s), such as %.8s, stays on %s, and "
 		     "`witan logs` prints only its end: %s",
 		     uncopied->count, id_text(uncopied->job).s, results->name,
 		     move_state_reason(uncopied->state));

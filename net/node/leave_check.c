@@ -278,9 +278,8 @@ static void note_uncopied_output(struct node *n)
 		*uncopied = worker_find_uncopied_output(n->worker);
 	if (uncopied->count > 0)
 		outbox_log(n->effects, LOG_LEVEL_WARN,
-			   "unread output was not copied: attempts=%u job=%s why=\"%s\"",
-			   uncopied->count, id_text(uncopied->job).s,
-			   move_state_reason(uncopied->state));
+			   "output was not copied: attempts=%u job=%s why=\"%s\"", uncopied->count,
+			   id_text(uncopied->job).s, move_state_reason(uncopied->state));
 }
 
 enum leave_verdict leave_check_poll(struct node *n)

@@ -36,7 +36,7 @@
 #define SCHEMA_HELD_CHECKPOINTS 10u /* a job continues from a checkpoint that only a worker has */
 #define SCHEMA_STANDARD_INPUT   10u /* a job's standard input is streamed to it, or withheld */
 #define SCHEMA_SPARE_COPIES     10u /* needed results get a copy that yields to uploads */
-#define SCHEMA_OUTPUT_COPIES    10u /* unread output has copies on the schedulers */
+#define SCHEMA_OUTPUT_COPIES    10u /* output has copies on the schedulers */
 #define SCHEMA_DIRECTORIES      10u /* packing jobs, and directories that stay as cache */
 
 /* The first release that supports `version`, which is at least SCHEMA_OLDEST. */

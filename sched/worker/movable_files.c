@@ -16,76 +16,81 @@ static struct movable_file of_archive(const struct needed_cursor *held)
 
 static struct movable_file of_output(const struct stored_output *output)
 {
+	const bool exceeds_record = output->size[STREAM_OUT] > OUTPUT_TAIL_MAX ||
+				    output->size[STREAM_ERR] > OUTPUT_TAIL_MAX;
+	const bool stays_with_results =
+		output->has_needed_results && exceeds_record && !output->move->is_released;
+	const uint64_t size = output->size[STREAM_OUT] + output->size[STREAM_ERR];
+
 	return (struct movable_file){
-		.kind = output->is_needed ? MOVABLE_NEEDED_OUTPUT : MOVABLE_CACHED_OUTPUT,
+		.kind = output->is_needed || stays_with_results ? MOVABLE_NEEDED_OUTPUT
+								: MOVABLE_CACHED_OUTPUT,
 		.attempt = attempt_output(output->attempt),
 		.ended_wall_us = output->ended_wall_us,
-		.bytes = min_u64(output->size[STREAM_OUT] + output->size[STREAM_ERR],
-				 output->disk_bytes),
-		.exceeds_record = output->size[STREAM_OUT] > OUTPUT_TAIL_MAX ||
-				  output->size[STREAM_ERR] > OUTPUT_TAIL_MAX,
-		.state = &output->move->state};
+		.bytes = output->is_lost ? output->disk_bytes : min_u64(size, output->disk_bytes),
+		.exceeds_record = exceeds_record,
+		.state = &output->move->state,
+		.is_released = &output->move->is_released};
 }
 
-/* `--results` stores an element's output with its files, even if it has been printed. */
-static bool is_unread_cache(const struct stored_output *output)
+/* The queues that may have output of this kind. NULL after the last. */
+static const struct retained_outputs *queue_at(const struct spool *s, enum movable_kind kind,
+					       uint32_t index)
 {
-	return !output->is_needed && output->size[STREAM_OUT] + output->size[STREAM_ERR] > 0 &&
-	       (!output->move->was_read || output->has_needed_results);
+	if (index == 0)
+		return &s->needed;
+	if (kind == MOVABLE_NEEDED_OUTPUT)
+		return index == 1 ? &s->evictable.needed : NULL;
+	return index == 1 ? &s->evictable.held : evictable_outputs_queue(&s->evictable, index - 2);
 }
 
-/* NULL after the last. */
-static const struct retained_outputs *queue_at(const struct spool *s, uint32_t index)
-{
-	if (index < 2)
-		return index == 0 ? &s->evictable.held : &s->needed;
-	return evictable_outputs_queue(&s->evictable, index - 2);
-}
-
-static bool next_output(const struct spool *s, struct movable_cursor *cursor,
-			struct stored_output *out)
+static bool next_candidate(const struct spool *s, enum movable_kind kind, struct output_scan *scan,
+			   struct stored_output *out)
 {
 	const struct retained_outputs *queue;
 
-	while (cursor->table_index < s->count) {
-		struct spool_entry *entry = s->entries[s->count - ++cursor->table_index];
+	while (scan->table_index < s->count) {
+		struct spool_entry *entry = s->entries[s->count - ++scan->table_index];
 
-		if (entry->state != SPOOL_ACKED)
+		if (entry->state != SPOOL_ACKED && entry->state != SPOOL_LOST)
 			continue;
 		*out = stored_output_of_entry(entry);
 		return true;
 	}
-	for (; (queue = queue_at(s, cursor->queue)); cursor->queue++, cursor->queue_index = 0) {
+	for (; (queue = queue_at(s, kind, scan->queue)); scan->queue++, scan->queue_index = 0) {
 		const uint32_t count = retained_outputs_count(queue);
 
-		if (cursor->queue_index == count)
+		if (scan->queue_index == count)
 			continue;
 		*out = stored_output_of_retained(
-			retained_outputs_at(queue, count - ++cursor->queue_index));
+			retained_outputs_at(queue, count - ++scan->queue_index));
 		return true;
+	}
+	return false;
+}
+
+static bool next_output(const struct spool *s, enum movable_kind kind, struct output_scan *scan,
+			struct movable_file *out)
+{
+	for (struct stored_output output; next_candidate(s, kind, scan, &output);) {
+		*out = of_output(&output);
+		if (out->kind == kind && out->bytes > 0)
+			return true;
 	}
 	return false;
 }
 
 bool movable_next(const struct spool *s, enum movable_kind last, struct movable_cursor *cursor)
 {
-	struct stored_output output;
-
 	if (needed_next(s, &cursor->archives)) {
 		cursor->file = of_archive(&cursor->archives);
 		return true;
 	}
-	if (last >= MOVABLE_NEEDED_OUTPUT && needed_output_next(s, &cursor->needed_output)) {
-		cursor->file = of_output(&cursor->needed_output.output);
+	if (last >= MOVABLE_NEEDED_OUTPUT &&
+	    next_output(s, MOVABLE_NEEDED_OUTPUT, &cursor->needed_output, &cursor->file))
 		return true;
-	}
-	while (last >= MOVABLE_CACHED_OUTPUT && next_output(s, cursor, &output)) {
-		if (!is_unread_cache(&output))
-			continue;
-		cursor->file = of_output(&output);
-		return true;
-	}
-	return false;
+	return last >= MOVABLE_CACHED_OUTPUT &&
+	       next_output(s, MOVABLE_CACHED_OUTPUT, &cursor->cached_output, &cursor->file);
 }
 
 bool movable_next_unmoved(const struct spool *s, enum movable_kind last,
@@ -124,12 +129,4 @@ bool movable_find(struct spool *s, struct attempt attempt, struct movable_file *
 		return false;
 	*out = of_archive(&held);
 	return true;
-}
-
-void movable_mark_read(struct spool *s, struct attempt attempt)
-{
-	struct stored_output output;
-
-	if (find_output(s, attempt, &output))
-		output.move->was_read = true;
 }

@@ -6,9 +6,9 @@
 
 /* Each includes those before it, and they are visited in this order. */
 enum movable_kind {
-	MOVABLE_ARCHIVE, /* needed results */
-	MOVABLE_NEEDED_OUTPUT,
-	MOVABLE_CACHED_OUTPUT, /* that no reader is known to have, the newest first */
+	MOVABLE_ARCHIVE,       /* needed results */
+	MOVABLE_NEEDED_OUTPUT, /* an array's, or beside needed results */
+	MOVABLE_CACHED_OUTPUT,
 };
 
 struct movable_file {
@@ -19,13 +19,18 @@ struct movable_file {
 	bool is_unpacked;
 	bool exceeds_record; /* it is output, and a stream is longer than the job's record keeps */
 	uint8_t *state;      /* enum move_state; borrowed from the spool */
+	bool *is_released;   /* likewise; NULL for an archive */
+};
+
+/* From the newest output to the oldest. */
+struct output_scan {
+	uint32_t table_index, queue, queue_index;
 };
 
 struct movable_cursor {
 	struct movable_file file;
 	struct needed_cursor archives;
-	struct output_cursor needed_output;
-	uint32_t table_index, queue, queue_index; /* of cached output, from the end */
+	struct output_scan needed_output, cached_output;
 };
 
 /* Advance a cursor that starts as zero. Returns false after the last file of the kind `last`. */
@@ -34,5 +39,3 @@ bool movable_next(const struct spool *s, enum movable_kind last, struct movable_
 bool movable_next_unmoved(const struct spool *s, enum movable_kind last,
 			  struct movable_cursor *cursor);
 bool movable_find(struct spool *s, struct attempt attempt, struct movable_file *out);
-/* A reader has been sent all of the attempt's output, so a leave need not copy it as cache. */
-void movable_mark_read(struct spool *s, struct attempt attempt);

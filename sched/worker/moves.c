@@ -15,8 +15,11 @@
 /* The cause of a failure may have passed, and a copy may have been lost. */
 static void forget_states(struct worker *w)
 {
-	for (struct movable_cursor at = {0}; movable_next(&w->spool, MOVABLE_CACHED_OUTPUT, &at);)
+	for (struct movable_cursor at = {0}; movable_next(&w->spool, MOVABLE_CACHED_OUTPUT, &at);) {
 		*at.file.state = MOVE_PENDING;
+		if (at.file.is_released)
+			*at.file.is_released = false;
+	}
 	w->moves.has_states = false;
 }
 
@@ -144,8 +147,11 @@ static bool apply_state(struct worker *w, const struct result_move *move)
 {
 	struct movable_file file;
 
-	if (move->is_released)
+	if (move->is_released) {
 		needed_output_release(&w->spool, attempt_itself(move->attempt));
+		if (movable_find(&w->spool, move->attempt, &file) && file.is_released)
+			*file.is_released = true;
+	}
 	/* A failure stays, or requests that overlap would start retries without end. */
 	if (move->state == MOVE_PENDING && attempt_is_output(move->attempt))
 		return false;

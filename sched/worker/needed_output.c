@@ -38,6 +38,7 @@ struct stored_output stored_output_of_entry(struct spool_entry *entry)
 				      .ended_wall_us = entry->ended_wall_us,
 				      .size = {entry->out_size, entry->err_size},
 				      .disk_bytes = entry->disk_bytes,
+				      .is_lost = entry->state == SPOOL_LOST,
 				      .is_needed = entry->is_output_needed,
 				      .has_needed_results =
 					      stored_result_is_needed(&entry->results),
@@ -50,6 +51,7 @@ struct stored_output stored_output_of_retained(const struct retained_output *out
 				      .ended_wall_us = output->ended_wall_us,
 				      .size = {output->size[STREAM_OUT], output->size[STREAM_ERR]},
 				      .disk_bytes = output->bytes,
+				      .is_lost = output->is_lost,
 				      .is_needed = output->is_needed,
 				      .has_needed_results =
 					      stored_result_is_needed(&output->results),

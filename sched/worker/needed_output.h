@@ -17,6 +17,7 @@ struct stored_output {
 	uint64_t ended_wall_us;
 	uint64_t size[STREAM_COUNT];
 	uint64_t disk_bytes; /* of the attempt: without gaps, but with its results */
+	bool is_lost;        /* so its sizes are unknown */
 	bool is_needed, has_needed_results;
 	struct output_move *move; /* borrowed from the spool */
 };

@@ -1,8 +1,6 @@
 /* What a reader's hold does on the worker. */
 #include "sched/worker/reader_holds.h"
 
-#include "sched/worker/movable_files.h"
-
 /* Once the end has been sent, this part of a hold's duration remains, in case the last responses get
  * lost. Output of one response needs none. */
 #define AFTER_END_DIVISOR 60u
@@ -17,13 +15,6 @@ static bool is_last_response(const struct output_request *request, const struct 
 	if (request->index_offset > 0)
 		return chunk->eof && (reads_out || reads_err);
 	return chunk->eof && reads_out && reads_err;
-}
-
-/* Only a reader that has received a stream from its start gives a position in it. */
-static bool follows_all(const struct output_hold *hold)
-{
-	return hold->position[STREAM_OUT] != POSITION_NOT_FOLLOWED &&
-	       hold->position[STREAM_ERR] != POSITION_NOT_FOLLOWED;
 }
 
 static uint64_t sent_bytes(const struct output_chunk *chunk)
@@ -65,11 +56,7 @@ struct output_hold reader_holds_renew(struct spool *spool, const struct output_r
 	const bool has_moved = !is_new && (!attempt_equal(earlier->attempt, read) ||
 					   earlier->hold.reach != hold.reach);
 
-	const bool is_last = chunk && is_last_response(request, chunk);
-
-	if (is_last && follows_all(&hold))
-		movable_mark_read(spool, read);
-	if (is_last && !goes_on(spool, request))
+	if (chunk && is_last_response(request, chunk) && !goes_on(spool, request))
 		hold.duration_s = sent > OUTPUT_CHUNK_MAX ? hold.duration_s / AFTER_END_DIVISOR : 0;
 	output_holds_set(&outputs->holds, read, &hold, sent > OUTPUT_TAIL_MAX, now_us);
 	if (hold.duration_s == 0 || has_moved)

@@ -33,8 +33,8 @@ static inline bool stored_result_is_needed(const struct stored_result *result)
 
 /* Of an attempt's output, in memory only (movable_files.h). */
 struct output_move {
-	uint8_t state; /* enum move_state */
-	bool was_read;
+	uint8_t state;    /* enum move_state */
+	bool is_released; /* the director has called it cache, in this round */
 };
 
 struct retained_output {
@@ -46,6 +46,7 @@ struct retained_output {
 	uint32_t owner;       /* as in struct spool_entry */
 	bool is_needed;       /* likewise */
 	uint8_t output_class; /* enum output_class, while it is evictable */
+	bool is_lost;         /* it was SPOOL_LOST */
 	struct output_move output_move;
 };
 

@@ -307,6 +307,7 @@ static void retain_output_only(struct spool *s, struct spool_entry *entry)
 					       .results = entry->results,
 					       .owner = entry->owner,
 					       .is_needed = entry->is_output_needed,
+					       .is_lost = entry->state == SPOOL_LOST,
 					       .output_move = entry->output_move};
 
 	if (stored_result_is_needed(&entry->results) && s->is_loading)

@@ -157,7 +157,7 @@ void worker_encode_results(const struct worker *w, struct buffer *out);
 void worker_encode_archives(const struct worker *w, struct buffer *out);
 /* Count the ended attempts whose checkpoint the director has yet to copy. */
 uint32_t worker_pending_checkpoints(const struct worker *w);
-/* Have the needed files and unread output copied to the schedulers from now on, because the node leaves. */
+/* Have the needed files and other output copied to the schedulers from now on, because the node leaves. */
 void worker_move_results(struct worker *w, uint64_t now_us);
 /* Whether it is worth waiting for the needed files, and for the cache. */
 bool worker_is_moving_results(const struct worker *w, uint64_t now_us);

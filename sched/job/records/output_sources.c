@@ -1,11 +1,16 @@
 /* Lists the attempts that hold a job's output. */
 #include "sched/job/records/output_sources.h"
 
-/* A job that was cancelled or aborted may lack the report with its sizes. */
+#include "core/proto/rpc.h"
+
+/* A job that was cancelled or aborted, or that witan has failed, may lack the report with its sizes. */
 static bool record_has_all(const struct job *job)
 {
-	return (job_succeeded(job) || job->state == JOB_FAILED) &&
-	       job->out_size <= job->out_tail.len && job->err_size <= job->err_tail.len;
+	const bool is_reported = job_succeeded(job) ||
+				 (job->state == JOB_FAILED && job->exit_code != EXIT_RUN_FAILED);
+
+	return is_reported && job->out_size <= job->out_tail.len &&
+	       job->err_size <= job->err_tail.len;
 }
 
 static uint32_t list_only_step(const struct job *job, struct result_source *out)

@@ -21,7 +21,7 @@ enum leave_progress {
 	LEAVE_STATE_COUNT,
 };
 
-/* The unread output that a leave could not copy. It is cache, so the node goes without it. */
+/* The output that a leave could not copy. It is cache, so the node goes without it. */
 struct uncopied_output {
 	uint32_t count; /* of attempts */
 	struct id job;  /* of one of them */

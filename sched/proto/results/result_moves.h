@@ -4,7 +4,7 @@
  *     worker   --FRAME_MOVE_REQUEST-------> director     repeated while it has such files
  *     director --FRAME_MOVE_STATES--------> worker       the same list, with the state of each
  *
- * A worker that leaves begins by itself, and also offers its unread output, as cache. An attempt stands
+ * A worker that leaves begins by itself, and also offers its other output, as cache. An attempt stands
  * for its results, or with ATTEMPT_OUTPUT for its output. The copies are those of
  * sched/job/records/result_copy.h. */
 #pragma once

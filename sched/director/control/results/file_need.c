@@ -89,9 +89,14 @@ static struct file_need need_of_checkpoint(const struct director *d, const struc
 	return (struct file_need){.verdict = FILE_NEEDED};
 }
 
+static bool stays_with_results(const struct director *d, const struct job_entry *entry)
+{
+	return entry->output_kib > OUTPUT_TAIL_MAX / 1024 && need_of_results(d, entry).for_owner;
+}
+
 static struct file_need need_of_output(const struct director *d, const struct job_entry *entry)
 {
-	if (!output_terms_is_needed(d, entry))
+	if (!output_terms_is_needed(d, entry) && !stays_with_results(d, entry))
 		return (struct file_need){.verdict = FILE_CACHE};
 	return (struct file_need){.verdict = FILE_NEEDED,
 				  .for_owner = entry->ended,

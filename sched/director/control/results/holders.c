@@ -111,8 +111,7 @@ static uint32_t list_needed_output(const struct director *d, const struct job_en
 {
 	struct job job;
 
-	if (entry->unread_kib == 0 || !file_is_needed(d, entry, FILE_OUTPUT) ||
-	    txn_read_job(d, entry, &job) != OK)
+	if (!file_is_needed(d, entry, FILE_OUTPUT) || txn_read_job(d, entry, &job) != OK)
 		return 0;
 	return output_sources_list(&job, out);
 }

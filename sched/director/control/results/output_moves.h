@@ -1,6 +1,6 @@
 /* Copies the output of a worker that is drained or leaves (sched/proto/results/result_moves.h).
  *
- * Needed output gets a pinned copy, like results. Other unread output gets one on the director, as
+ * Needed output gets a pinned copy, like results. Other output gets one on the director, as
  * cache, if there is room for a spare copy. Only a copy that exists gets a record: the worker hears of
  * a failure, and asks again in its next round. result_copies.h releases and deletes the records. */
 #pragma once

@@ -46,7 +46,7 @@ static bool is_wanted(const struct director *d, const struct job_entry *entry, e
 {
 	if (!entry)
 		return false;
-	const bool may_exist = kind == FILE_OUTPUT ? entry->unread_kib > 0
+	const bool may_exist = kind == FILE_OUTPUT ? entry->unread_kib > 0 || entry->output_kib > 0
 						   : entry->results_fate != RESULTS_ABSENT ||
 							     entry->has_checkpoint;
 
@@ -150,7 +150,9 @@ static enum spare_action choose_action(struct director *d, const struct job *job
 	if (id_equal(copy->worker, d->config.self) && standbys_count(d) == 0)
 		return SPARE_NONE; /* no other machine could hold it */
 	const uint64_t bytes =
-		attempt_is_output(copy->attempt) ? job->results.output_bytes : job->results.bytes;
+		attempt_is_output(copy->attempt)
+			? max_u64(job->results.output_bytes, job->out_size + job->err_size)
+			: job->results.bytes;
 
 	if (result_copies_is_on_director(d, copy) || take_room(d, bytes))
 		return SPARE_MAKE;
