@@ -668,6 +668,8 @@ uint64_t job_index_rewind(struct job_index *index, uint64_t wall_us)
 			entry->queue_us = ++last_us;
 		if (array && array->served_us > wall_us)
 			array->served_us = ++last_us;
+		if (array && array->taken_us > wall_us)
+			array->taken_us = 0; /* it would cover elements that have yet to end */
 		requeue_rewound(index, entry, wall_us);
 	}
 	run_estimates_fini(&index->estimates); /* they may include the clock step */

@@ -10,6 +10,7 @@
 #include "sched/director/control/context.h"
 #include "sched/director/control/results/result_quota.h"
 #include "sched/director/control/results/result_retention.h"
+#include "sched/director/control/stamps.h"
 #include "sched/director/control/txn.h"
 #include "sched/proto/exec/output_hold.h"
 
@@ -187,7 +188,8 @@ void array_readers_note_position(struct director *d, struct array_state *array,
 	reader->heard_us = d->now_us;
 	const uint64_t taken_us = drop_taken_marks(reader, taken_count);
 
-	if (taken_us == 0 || has_missed)
+	/* A stamp from before a rewind would cover elements that have yet to end. */
+	if (taken_us == 0 || has_missed || taken_us > txn_last_stamp(d))
 		return;
 	array->taken_us = taken_us;
 	if (reader->taken_cost - reader->announced_cost >= COST_LIMIT / 2)

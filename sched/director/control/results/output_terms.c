@@ -29,8 +29,7 @@ static uint64_t released_us(const struct director *d, const struct array_state *
 	const uint64_t recorded_us = array->results.output_released_us;
 	const bool is_valid = array->results.is_output_unwanted || !is_ahead(d, recorded_us);
 
-	return max_u64(is_valid ? recorded_us : 0,
-		       is_ahead(d, array->taken_us) ? 0 : array->taken_us);
+	return max_u64(is_valid ? recorded_us : 0, array->taken_us);
 }
 
 bool output_terms_is_needed(const struct director *d, const struct job_entry *entry)

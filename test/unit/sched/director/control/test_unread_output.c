@@ -154,6 +154,24 @@ static void a_corrected_clock_releases_no_later_output(void **state)
 	pass(w, 3, SECOND_US);
 	assert_true(end_element(w, array, 2, LARGE));
 	assert_true(is_needed(w, array, 2));
+	pass(w, 61, MINUTE_US); /* the clock reaches the reader's position again */
+	assert_true(is_needed(w, array, 2));
+}
+
+static void a_position_taken_after_a_correction_releases_no_later_output(void **state)
+{
+	struct world *w = *state;
+	const struct id array = submit_array(w, 4);
+
+	w->wall_us += 60 * MINUTE_US;
+	announce_taken(w, array, 0, false);
+	assert_true(end_element(w, array, 1, LARGE));
+	w->wall_us -= 60 * MINUTE_US;
+	pass(w, 3, SECOND_US);
+	announce_taken(w, array, 1, false);
+	assert_true(end_element(w, array, 2, LARGE));
+	pass(w, 61, MINUTE_US);
+	assert_true(is_needed(w, array, 2));
 }
 
 static void the_term_counts_seven_days_of_running_time(void **state)
@@ -294,6 +312,9 @@ int main(void)
 						open_world, close_world),
 		cmocka_unit_test_setup_teardown(a_corrected_clock_releases_no_later_output,
 						open_world, close_world),
+		cmocka_unit_test_setup_teardown(
+			a_position_taken_after_a_correction_releases_no_later_output, open_world,
+			close_world),
 		cmocka_unit_test_setup_teardown(the_term_counts_seven_days_of_running_time,
 						open_world, close_world),
 		cmocka_unit_test_setup_teardown(an_array_whose_records_fill_their_quota_fails,
