@@ -56,7 +56,9 @@ struct bytes launch_packing_source(struct bytes command)
 	if (unpack_init_array(&u, command) != 2 ||
 	    !bytes_equal(unpack_text(&u, JOB_TEXT_MAX), BYTES(PACK_COMMAND)))
 		return (struct bytes){0};
-	return unpack_text(&u, JOB_TEXT_MAX);
+	const struct bytes source = unpack_text(&u, JOB_TEXT_MAX);
+
+	return source.len <= PACKING_SOURCE_MAX ? source : (struct bytes){0};
 }
 
 bool launch_is_packing_job(const struct job_spec *spec)

@@ -5,12 +5,14 @@
 
 /* The command of a packing job's steps. No such program exists. Its argument is the value for
  * SOURCE_VARIABLE. */
-#define PACK_COMMAND "witan-pack-directory"
+#define PACK_COMMAND       "witan-pack-directory"
+#define PACKING_SOURCE_MAX 128u
 
 /* Whether the director has submitted it for `job fetch` (sched/director/rpc/job_pack.c). An admin could
  * imitate that, but nobody else. */
 bool launch_is_packing_job(const struct job_spec *spec);
-/* The argument of PACK_COMMAND, borrowed from the encoded `command`. Empty for any other command. */
+/* The argument of PACK_COMMAND, borrowed from the encoded `command`. Empty for any other command,
+ * or if it is too long to name a directory. */
 struct bytes launch_packing_source(struct bytes command);
 
 struct output_path {

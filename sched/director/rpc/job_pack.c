@@ -46,7 +46,7 @@ static enum err build_step(const struct job *job, const struct result_source *so
 	const struct attempt attempt = source->attempt;
 	const bool is_shared = attempt.step == STEP_OF_SHARED_WORKDIR;
 	char constraint[sizeof("node=") + ID_TEXT_LEN];
-	char name[sizeof(SOURCE_OVERLAY_SUFFIX) + ID_TEXT_LEN + 32];
+	char name[PACKING_SOURCE_MAX];
 
 	*storage = (struct step_storage){BUFFER_INIT(JOB_TEXT_MAX), BUFFER_INIT(JOB_SIZE_MAX)};
 	snprintf(constraint, sizeof(constraint), "node=%s", id_text(source->worker).s);
@@ -108,6 +108,14 @@ static bool find_step(const struct job *job, const char *text, uint32_t *step)
 	return true;
 }
 
+/* Also those that have left no directory, so that the others' files do not pass for all. */
+static void choose_all_tasks(const struct job *job, struct directories *out)
+{
+	out->count = job_spec_step_count(&job->spec);
+	for (uint32_t task = 0; task < out->count; task++)
+		out->items[task] = job_directories_of_step(job, task);
+}
+
 /* Returns NULL, or why the request names none of the job's directories. */
 static const char *choose_directories(const struct director *d, const struct job *job,
 				      const char *step_name, struct directories *out)
@@ -121,6 +129,9 @@ static const char *choose_directories(const struct director *d, const struct job
 	out->count = job_directories_list(d, job, out->items);
 	if (out->count == 0)
 		return ERROR_NO_DIRECTORY;
+	/* Files that could not be packed only complement the other tasks' archives. */
+	if (job_spec_is_gang(&job->spec) && unpacked_files_count(&job->results.unpacked) == 0)
+		choose_all_tasks(job, out);
 	if (step_name[0] == '\0')
 		return NULL;
 	if (!find_step(job, step_name, &step))

@@ -95,8 +95,7 @@ void job_directories_record_report(const struct director *d, struct job *job,
 
 /* --- Finding --- */
 
-/* Where the step has last run. The worker is id_none if it has not. */
-static struct result_source directory_of_step(const struct job *job, uint32_t step)
+struct result_source job_directories_of_step(const struct job *job, uint32_t step)
 {
 	if (!job_has_shared_workdir(job))
 		return (struct result_source){.attempt = {job->id, 0, job->attempt},
@@ -135,7 +134,7 @@ bool job_directories_is_wanted(const struct director *d, struct attempt attempt)
 	if (entry->ended && results_fate(d, entry) == RESULTS_DELETED)
 		return false;
 	return attempt.step < job_spec_step_count(&job.spec) && is_cached(&job, attempt.step) &&
-	       attempt_equal(directory_of_step(&job, attempt.step).attempt, attempt);
+	       attempt_equal(job_directories_of_step(&job, attempt.step).attempt, attempt);
 }
 
 /* It stays for `job retry`, until the job is archived or cancelled. */
@@ -169,7 +168,7 @@ bool job_directories_find_step(const struct director *d, const struct job *job, 
 		return false;
 	const bool has_unpacked = file_is_needed(d, entry, FILE_UNPACKED);
 
-	*out = directory_of_step(job, step);
+	*out = job_directories_of_step(job, step);
 	if (id_is_none(out->worker))
 		return false;
 	if (out->attempt.step == STEP_OF_SHARED_WORKDIR)

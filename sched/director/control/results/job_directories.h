@@ -23,6 +23,8 @@ bool job_directories_is_wanted(const struct director *d, struct attempt attempt)
 /* Sets the attempt and the worker of each directory, in the order of the steps. Returns their number. */
 uint32_t job_directories_list(const struct director *d, const struct job *job,
 			      struct result_source out[STEPS_MAX]);
+/* Where the step has last run, whether or not that remains. The worker is id_none if it has not run. */
+struct result_source job_directories_of_step(const struct job *job, uint32_t step);
 /* The one in which `step` has run. Returns false if that is not among them. */
 bool job_directories_find_step(const struct director *d, const struct job *job, uint32_t step,
 			       struct result_source *out);
