@@ -302,13 +302,31 @@ static bool is_partial(enum download_kind kind)
 	return kind == DOWNLOAD_PARTIAL || kind == DOWNLOAD_OLD_PARTIAL;
 }
 
+static bool is_old(enum download_kind kind)
+{
+	return kind == DOWNLOAD_OLD_COMPLETE || kind == DOWNLOAD_OLD_PARTIAL;
+}
+
+/* A released client reads an archive without a footer from its worker, even if there is a copy. */
+static enum err take_as_old_client(struct results_reader *reader, struct bytes body,
+				   struct bytes *entries)
+{
+	const struct id copy_node = reader->source.copy_node;
+
+	reader->source.copy_node = id_none;
+	const enum err err = results_reader_take(reader, body, entries);
+
+	reader->source.copy_node = copy_node;
+	return err == ERR_NOT_FOUND && results_reader_switch_to_copy(reader) ? OK : err;
+}
+
 static enum download_result read_blocks(struct sim *s, uint32_t uid, struct results_reader *reader,
-					bool stops_early)
+					enum download_kind kind)
 {
 	struct bytes body, entries;
 
 	while (!results_reader_is_done(reader)) {
-		if (stops_early && reader->offset > 0)
+		if (is_partial(kind) && reader->offset > 0)
 			return DOWNLOAD_INTERRUPTED;
 		results_reader_encode(reader, &arguments);
 		if (call(s, uid, reader->source.worker, RPC_OUTPUT, &body) != EXIT_OK) {
@@ -320,7 +338,10 @@ static enum download_result read_blocks(struct sim *s, uint32_t uid, struct resu
 				results_reader_take_copy(reader, body);
 			continue;
 		}
-		if (results_reader_take(reader, body, &entries) != OK)
+		const enum err err = is_old(kind) ? take_as_old_client(reader, body, &entries)
+						  : results_reader_take(reader, body, &entries);
+
+		if (err != OK)
 			return DOWNLOAD_NO_FILES;
 		const struct bytes saved = retention_archive(reader->source.attempt);
 		const size_t offset = reader->offset - entries.len;
@@ -334,12 +355,13 @@ static enum download_result read_blocks(struct sim *s, uint32_t uid, struct resu
 }
 
 static enum download_result read_archive(struct sim *s, uint32_t uid,
-					 const struct result_source *source, bool stops_early)
+					 const struct result_source *source,
+					 enum download_kind kind)
 {
 	struct results_reader reader;
 
 	results_reader_init(&reader, source, false);
-	const enum download_result result = read_blocks(s, uid, &reader, stops_early);
+	const enum download_result result = read_blocks(s, uid, &reader, kind);
 
 	results_reader_fini(&reader);
 	return result;
@@ -362,8 +384,7 @@ static void report_download(struct sim *s, uint32_t uid, struct id job, enum dow
 enum download_result retention_client_download(struct sim *s, uint32_t uid, struct id job,
 					       uint32_t archive_count, enum download_kind kind)
 {
-	const bool is_old = kind == DOWNLOAD_OLD_COMPLETE || kind == DOWNLOAD_OLD_PARTIAL;
-	struct results_request request = {.confirms = !is_old};
+	struct results_request request = {.confirms = !is_old(kind)};
 	struct results_page page;
 	struct bytes body;
 
@@ -379,8 +400,7 @@ enum download_result retention_client_download(struct sim *s, uint32_t uid, stru
 	    retention_archive_size(page.sources[0].attempt.job) < RESULTS_BLOCK_SIZE)
 		return DOWNLOAD_INTERRUPTED;
 	for (uint32_t i = 0; i < page.count; i++) {
-		const enum download_result result =
-			read_archive(s, uid, &page.sources[i], is_partial(kind));
+		const enum download_result result = read_archive(s, uid, &page.sources[i], kind);
 
 		if (result != DOWNLOAD_COMPLETE)
 			return result;
@@ -404,7 +424,7 @@ enum download_result retention_client_download_attempt(struct sim *s, uint32_t u
 	must_ok(results_page_decode(body, &page));
 	for (uint32_t i = 0; i < page.count; i++)
 		if (attempt_equal(page.sources[i].attempt, attempt))
-			return read_archive(s, uid, &page.sources[i], false);
+			return read_archive(s, uid, &page.sources[i], DOWNLOAD_CONFIRMED);
 	return DOWNLOAD_NO_FILES;
 }
 
@@ -425,7 +445,8 @@ enum download_result retention_client_download_array(struct sim *s, uint32_t uid
 			return DOWNLOAD_NO_FILES;
 		out->released_count += page.released;
 		for (uint32_t i = 0; i < page.count; i++) {
-			if (read_archive(s, uid, &page.sources[i], false) == DOWNLOAD_COMPLETE) {
+			if (read_archive(s, uid, &page.sources[i], DOWNLOAD_CONFIRMED) ==
+			    DOWNLOAD_COMPLETE) {
 				out->fetched_indexes |= UINT64_C(1) << page.sources[i].index;
 				out->fetched_count++;
 			} else if (page.sources[i].was_confirmed) {
