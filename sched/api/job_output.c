@@ -3,7 +3,9 @@
 
 #include <string.h>
 
+#include "core/base/bytes_ops.h"
 #include "core/base/minmax.h"
+#include "core/base/must.h"
 #include "core/base/state_table.h"
 
 /* As merge_start.tail_bytes: seek, which finds the current size, and then start at the beginning. */
@@ -16,7 +18,11 @@ static const unsigned allowed_next[] = {
 	/* A search and a read can start again. */
 	[OUTPUT_SEARCHING] =
 		STATE(OUTPUT_SEARCHING) | STATE(OUTPUT_READING) | STATE(OUTPUT_DRAINED),
-	[OUTPUT_READING] = STATE(OUTPUT_READING) | STATE(OUTPUT_DRAINED),
+	[OUTPUT_READING] =
+		STATE(OUTPUT_READING) | STATE(OUTPUT_DOUBTS_STATUS) | STATE(OUTPUT_DRAINED),
+	[OUTPUT_DOUBTS_STATUS] = STATE(OUTPUT_AWAITS_STATUS),
+	[OUTPUT_AWAITS_STATUS] =
+		STATE(OUTPUT_DOUBTS_STATUS) | STATE(OUTPUT_READING) | STATE(OUTPUT_DRAINED),
 	[OUTPUT_DRAINED] = STATE(OUTPUT_BETWEEN_ATTEMPTS),
 };
 
@@ -133,6 +139,7 @@ void job_output_fini(struct job_output *r)
 {
 	merge_fini(&r->merge);
 	output_search_fini(&r->search);
+	buffer_fini(&r->own_status_body);
 }
 
 /* --- the tails in the job's record --- */
@@ -278,14 +285,19 @@ static bool is_worth_waiting_for(const struct job_output *r, uint64_t now_us)
 	return !record_has_the_rest(r) && !is_step_recorded_as_silent(r) && has_patience(r, now_us);
 }
 
-/* The worker does not know an attempt whose assignment is on its way, or that it has refused. */
-static bool has_not_started(const struct job_output *r)
+/* The worker does not know an attempt whose assignment is on its way, that it has refused, or that has
+ * ended and was evicted since the status was current. */
+static void handle_unknown_attempt(struct job_output *r, struct bytes reason)
 {
-	if (r->merge.printed[STREAM_OUT] + r->merge.printed[STREAM_ERR] > 0)
-		return false;
-	if (output_attempts_is_live(&r->attempts))
-		return true;
-	return r->sighting == SIGHTING_LIVE && output_attempts_is_superseded(&r->attempts);
+	const bool has_begun = r->merge.printed[STREAM_OUT] + r->merge.printed[STREAM_ERR] > 0;
+
+	if (!has_begun && output_attempts_is_live(&r->attempts))
+		move_to(r, OUTPUT_DOUBTS_STATUS);
+	else if (!has_begun && r->sighting == SIGHTING_LIVE &&
+		 output_attempts_is_superseded(&r->attempts))
+		move_to(r, OUTPUT_DRAINED);
+	else
+		give_up(r, reason, false);
 }
 
 /* Returns true if the read will be repeated. */
@@ -302,10 +314,10 @@ static bool handle_read_failure(struct job_output *r, uint64_t now_us,
 	}
 	if (may_return && is_worth_waiting_for(r, now_us))
 		return true;
-	if (!may_return && has_not_started(r))
-		move_to(r, OUTPUT_DRAINED);
+	if (may_return)
+		give_up(r, response->error, true);
 	else
-		give_up(r, response->error, may_return);
+		handle_unknown_attempt(r, response->error);
 	return false;
 }
 
@@ -442,6 +454,12 @@ static enum job_output_action next_request(struct job_output *r, uint64_t now_us
 		request->generation = r->generation;
 		return OUTPUT_SEND;
 	}
+	if (r->state == OUTPUT_DOUBTS_STATUS) {
+		move_to(r, OUTPUT_AWAITS_STATUS);
+		request->method = RPC_JOB_WAIT;
+		request->generation = r->generation;
+		return OUTPUT_SEND;
+	}
 	if (r->state == OUTPUT_SEARCHING)
 		return next_probe(r, now_us, request);
 	request->node = r->worker;
@@ -478,9 +496,18 @@ enum job_output_action job_output_next(struct job_output *r, uint64_t now_us, ui
 	}
 	if (r->state == OUTPUT_BETWEEN_ATTEMPTS && !output_attempts_needs_history(&r->attempts))
 		return next_attempt(r);
-	if (request == NULL || r->state == OUTPUT_AWAITS_HISTORY)
+	if (request == NULL || r->state == OUTPUT_AWAITS_HISTORY ||
+	    r->state == OUTPUT_AWAITS_STATUS)
 		return OUTPUT_WAIT;
 	return next_request(r, now_us, wait_ms, request);
+}
+
+static enum err encode_status_request(struct id job, struct buffer *out)
+{
+	struct job_wait_request request = {.cursor = JOB_CURSOR_NOW};
+
+	id_format(job, request.prefix);
+	return job_wait_request_encode(&request, out);
 }
 
 enum err job_output_encode(const struct job_output *r, const struct job_output_request *request,
@@ -492,6 +519,8 @@ enum err job_output_encode(const struct job_output *r, const struct job_output_r
 		return output_request_encode(&request->read, out);
 	if (request->method == RPC_JOB_ATTEMPTS)
 		return job_request_encode(id_text(r->attempts.status->job).s, out);
+	if (request->method == RPC_JOB_WAIT)
+		return encode_status_request(r->attempts.status->job, out);
 	memcpy(query.cursor, r->search.cursor, sizeof(query.cursor));
 	return listing_query_encode(RPC_WORKERS, RPC_NO_ARGUMENTS, &query, out);
 }
@@ -511,6 +540,44 @@ static bool handle_history(struct job_output *r, uint64_t now_us,
 	r->failing_since_us = 0;
 	output_attempts_add_history(&r->attempts,
 				    response->code == EXIT_OK ? response->body : BYTES(""));
+	return false;
+}
+
+static bool adopt_status(struct job_output *r, struct bytes body)
+{
+	struct job_status status;
+
+	if (job_status_decode(body, &status) != OK)
+		return false;
+	buffer_fini(&r->own_status_body);
+	buffer_init(&r->own_status_body, body.len);
+	buffer_must_append(&r->own_status_body, body);
+	must_ok(job_status_decode(buffer_bytes(&r->own_status_body), &r->own_status));
+	r->attempts.status = &r->own_status;
+	return true;
+}
+
+/* Returns true if the request will be repeated. An attempt that is still live had not started when its
+ * worker responded. Any other may have run since then, so it is read again. */
+static bool handle_status(struct job_output *r, uint64_t now_us,
+			  const struct rpc_response *response)
+{
+	if (is_temporary(response)) {
+		note_failure(r, now_us);
+		if (has_patience(r, now_us)) {
+			move_to(r, OUTPUT_DOUBTS_STATUS);
+			return true;
+		}
+	}
+	if (response->code != EXIT_OK || !adopt_status(r, response->body)) {
+		give_up(r,
+			BYTES("its worker does not have it, and the job's status cannot be read"),
+			is_temporary(response));
+		return false;
+	}
+	r->failing_since_us = 0;
+	merge_reset_requests(&r->merge);
+	move_to(r, output_attempts_is_live(&r->attempts) ? OUTPUT_DRAINED : OUTPUT_READING);
 	return false;
 }
 
@@ -591,6 +658,8 @@ bool job_output_handle_response(struct job_output *r, uint64_t now_us,
 		return false;
 	if (r->state == OUTPUT_AWAITS_HISTORY)
 		return handle_history(r, now_us, response);
+	if (r->state == OUTPUT_AWAITS_STATUS)
+		return handle_status(r, now_us, response);
 	if (r->state == OUTPUT_READING)
 		return handle_read(r, now_us, &request->read, response);
 	handle_search_response(r, request, response);
@@ -601,6 +670,8 @@ void job_output_reset_requests(struct job_output *r)
 {
 	if (r->state == OUTPUT_AWAITS_HISTORY) {
 		move_to(r, OUTPUT_BETWEEN_ATTEMPTS);
+	} else if (r->state == OUTPUT_AWAITS_STATUS) {
+		move_to(r, OUTPUT_DOUBTS_STATUS);
 	} else if (r->state == OUTPUT_SEARCHING && r->search.in_flight > 0) {
 		start_search(r);
 	} else if (r->state == OUTPUT_READING) {

@@ -7,7 +7,8 @@
  * record has the rest of the output.
  *
  * The module does no I/O. Its driver keeps the job's status up to date, calls job_output_next()
- * until it has to wait, and passes the responses back. It may have any number of requests in flight. */
+ * until it has to wait, and passes the responses back. It may have any number of requests in flight.
+ * Without following, one status is enough: the reader asks for a newer one if it needs that. */
 #pragma once
 
 #include "sched/api/output_attempts.h"
@@ -42,6 +43,8 @@ enum job_output_state {
 	OUTPUT_AWAITS_HISTORY, /* see output_attempts_needs_history() */
 	OUTPUT_SEARCHING,
 	OUTPUT_READING,
+	OUTPUT_DOUBTS_STATUS, /* which calls an attempt live that its worker does not know */
+	OUTPUT_AWAITS_STATUS,
 	OUTPUT_DRAINED, /* the driver has yet to learn that the attempt has ended */
 };
 
@@ -66,6 +69,8 @@ struct job_output {
 	bool has_held_more;            /* a request's hold has covered later attempts */
 	uint64_t failing_since_us;     /* of a series of temporary failures; 0 after a success */
 	uint64_t failed_while_live_us; /* the latest such failure, which used up no patience */
+	struct job_status own_status;  /* replaces the driver's after OUTPUT_AWAITS_STATUS */
+	struct buffer own_status_body;
 };
 
 enum job_output_action {

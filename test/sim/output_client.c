@@ -118,21 +118,12 @@ static bool is_due(const struct output_client *c, const struct printer *p,
 	       (job_state_is_ended(c->status.state) && belongs_to_result(c->s, p));
 }
 
-/* A known fault: a reader that does not follow asks for the status once. If the attempt ends and is
- * evicted before the first read, the reader takes the worker's refusal to mean that it has yet to start. */
-static bool looks_unstarted(const struct output_client *c, const struct printer *p,
-			    const struct attempt_read *read)
-{
-	return !job_state_is_ended(c->status.state) && p->deleted_us != 0 &&
-	       read->first_data_us == 0;
-}
-
 static void check_attempt(struct output_client *c, const struct printer *p)
 {
 	const bool has_job_ended = job_state_is_ended(c->status.state);
 	const struct attempt_read *read = find_read(c, p->attempt);
 
-	if (!is_due(c, p, read) || looks_unstarted(c, p, read))
+	if (!is_due(c, p, read))
 		return;
 	/* Nobody knows how much an attempt had printed if its end was never recorded. */
 	if (read->has_loss || (p->is_forfeited && !p->is_final))
