@@ -70,21 +70,17 @@ static void start_merge(struct job_output *r, struct merge_start start)
 		   !selection->skip_stream[STREAM_ERR]);
 }
 
-static struct id last_worker(const struct job_output *r)
-{
-	return job_status_last_attempt(r->attempts.status, r->attempts.at.step).worker;
-}
-
 static void start_search(struct job_output *r)
 {
-	output_search_start(&r->search, last_worker(r));
+	output_search_start(&r->search, output_attempts_last_worker(&r->attempts));
 	move_to(r, OUTPUT_SEARCHING);
 }
 
 static void open_attempt(struct job_output *r, struct merge_start start)
 {
-	const struct id worker =
-		output_attempts_is_superseded(&r->attempts) ? id_none : last_worker(r);
+	const struct id worker = output_attempts_is_superseded(&r->attempts)
+					 ? id_none
+					 : output_attempts_last_worker(&r->attempts);
 
 	start_merge(r, start);
 	r->sighting = SIGHTING_NONE;
@@ -152,7 +148,7 @@ static bool is_recorded(const struct job_output *r)
 
 	return job_state_is_ended(status->state) && status->parallel_steps.len == 0 &&
 	       r->attempts.at.step == status->step && r->attempts.at.attempt == status->attempt &&
-	       !job_status_lacks_output(status);
+	       !job_status_lacks_output(status) && !output_attempts_is_unreported(&r->attempts);
 }
 
 /* A job can be cancelled, aborted, archived or skipped without a report from its last attempt. Its

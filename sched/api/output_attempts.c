@@ -1,15 +1,47 @@
 /* The order in which a job's attempts are read. */
 #include "sched/api/output_attempts.h"
 
+#include <stdio.h>
 #include <sys/param.h>
 
 #include "sched/api/column_reader.h"
 #include "sched/api/usage.h"
 #include "sched/job/parallel_steps.h"
 
-static uint32_t last_attempt(const struct output_attempts *a, uint32_t step)
+static uint32_t reported_attempt(const struct output_attempts *a, uint32_t step)
 {
 	return job_status_last_attempt(a->status, step).attempt;
+}
+
+/* Once a job with several steps has ended, its status names only the attempts that have a result. */
+static bool may_lack_attempt(const struct output_attempts *a)
+{
+	const struct job_status *status = a->status;
+
+	if (status->step_count == 1 || status->is_gang || !job_state_is_ended(status->state) ||
+	    job_status_succeeded(status) || id_is_none(status->worker))
+		return false;
+	return job_status_lacks_output(status) ||
+	       reported_attempt(a, status->step) < status->attempt;
+}
+
+/* A reader that is at the job's last attempt needs no history to know of it. */
+static struct unreported_attempt find_unreported(const struct output_attempts *a, uint32_t step)
+{
+	const struct job_status *status = a->status;
+
+	if (step >= STEPS_MAX)
+		return (struct unreported_attempt){0};
+	if (a->unreported[step].number == 0 && step == a->at.step && step == status->step &&
+	    a->at.attempt == status->attempt && reported_attempt(a, step) < status->attempt &&
+	    may_lack_attempt(a))
+		return (struct unreported_attempt){status->attempt, status->worker};
+	return a->unreported[step];
+}
+
+static uint32_t last_attempt(const struct output_attempts *a, uint32_t step)
+{
+	return MAX(reported_attempt(a, step), find_unreported(a, step).number);
 }
 
 static uint32_t highest_attempt(const struct output_attempts *a)
@@ -70,7 +102,9 @@ static bool selected_attempt_continues(const struct output_attempts *a)
 
 bool output_attempts_needs_history(const struct output_attempts *a)
 {
-	if (a->selection->attempt == 0 || a->has_history || has_one_step(a) || a->status->is_gang)
+	if (a->selection->attempt == 0)
+		return !a->has_history && may_lack_attempt(a);
+	if (a->has_history || has_one_step(a) || a->status->is_gang)
 		return false;
 	if (a->selection->attempt < highest_attempt(a))
 		return true;
@@ -95,26 +129,96 @@ static uint32_t guess_step(const struct output_attempts *a)
 	return guess;
 }
 
-void output_attempts_add_history(struct output_attempts *a, struct bytes listing)
+static uint64_t read_number(const struct table *history, uint32_t row, enum attempt_column column)
 {
-	AUTO_TABLE table = {0};
-	bool is_listed = false;
-	const uint32_t rows = table_decode(listing, &table) == OK ? table.row_count : 0;
+	return column_read(history, row, &attempt_columns[column]).number;
+}
+
+/* id_none if the history does not tell. */
+static struct id read_worker(const struct table *history, uint32_t row)
+{
+	const struct bytes text =
+		column_read(history, row, &attempt_columns[ATTEMPT_COLUMN_WORKER_ID]).text;
+	struct id_text copy;
+	struct id worker;
+
+	snprintf(copy.s, sizeof(copy.s), "%.*s", BYTES_ARG(text));
+	return id_parse(copy.s, &worker) == OK ? worker : id_none;
+}
+
+/* An attempt that is older than an earlier step's last one dates from before the job started over.
+ * Only parallel steps have no such order. */
+static void forget_replaced_attempts(struct output_attempts *a)
+{
+	const struct job_status *status = a->status;
+	struct parallel_step parallel;
+	uint32_t oldest = 0;
+
+	for (uint32_t step = 0; step < MIN(status->step_count, STEPS_MAX); step++) {
+		if (a->unreported[step].number < oldest &&
+		    !parallel_steps_find(status->parallel_steps, step, &parallel))
+			a->unreported[step] = (struct unreported_attempt){0};
+		if (step <= status->step)
+			oldest = MAX(oldest, last_attempt(a, step));
+	}
+}
+
+static void find_unreported_attempts(struct output_attempts *a, const struct table *history,
+				     uint32_t rows)
+{
+	const struct job_status *status = a->status;
 
 	for (uint32_t row = 0; row < rows; row++) {
-		const uint64_t attempt =
-			column_read(&table, row, &attempt_columns[ATTEMPT_COLUMN_NUMBER]).number;
-		const uint64_t step =
-			column_read(&table, row, &attempt_columns[ATTEMPT_COLUMN_STEP]).number;
+		const uint64_t attempt = read_number(history, row, ATTEMPT_COLUMN_NUMBER);
+		const uint64_t step = read_number(history, row, ATTEMPT_COLUMN_STEP);
+
+		if (step > status->step && step <= MIN(status->step_count, STEPS_MAX) &&
+		    attempt <= status->attempt &&
+		    attempt > MAX(reported_attempt(a, (uint32_t)step - 1),
+				  a->unreported[step - 1].number))
+			a->unreported[step - 1] = (struct unreported_attempt){
+				(uint32_t)attempt, read_worker(history, row)};
+	}
+	forget_replaced_attempts(a);
+	if (status->step >= MIN(status->step_count, STEPS_MAX))
+		return;
+	/* Without a history, take the attempt to have begun, so that the reader reads it or fails. */
+	if (rows == 0 && reported_attempt(a, status->step) < status->attempt)
+		a->unreported[status->step] =
+			(struct unreported_attempt){status->attempt, status->worker};
+	if (a->at.attempt == 0 && starts_at_last_step(a) && !has_one_step(a) &&
+	    a->unreported[status->step].number > 0)
+		a->at.step = status->step;
+}
+
+static void find_steps_of_attempt(struct output_attempts *a, const struct table *history,
+				  uint32_t rows)
+{
+	bool is_listed = false;
+
+	for (uint32_t row = 0; row < rows; row++) {
+		const uint64_t attempt = read_number(history, row, ATTEMPT_COLUMN_NUMBER);
+		const uint64_t step = read_number(history, row, ATTEMPT_COLUMN_STEP);
 
 		if (attempt != a->selection->attempt || step == 0 || step > STEPS_MAX)
 			continue;
 		a->ran_in_attempt[step - 1] = true;
 		is_listed = true;
 	}
-	a->has_history = true;
 	if (!is_listed)
 		a->ran_in_attempt[guess_step(a)] = true;
+}
+
+void output_attempts_add_history(struct output_attempts *a, struct bytes listing)
+{
+	AUTO_TABLE table = {0};
+	const uint32_t rows = table_decode(listing, &table) == OK ? table.row_count : 0;
+
+	a->has_history = true;
+	if (a->selection->attempt > 0)
+		find_steps_of_attempt(a, &table, rows);
+	else
+		find_unreported_attempts(a, &table, rows);
 }
 
 static bool find_step_of_attempt(const struct output_attempts *a, uint32_t *out)
@@ -207,6 +311,19 @@ bool output_attempts_is_live(const struct output_attempts *a)
 	       !job_state_is_ended(a->status->state) &&
 	       (job_state_is_assigned(a->status->state) ||
 		job_status_parallel_step_is_active(a->status, a->at.step));
+}
+
+struct id output_attempts_last_worker(const struct output_attempts *a)
+{
+	const struct unreported_attempt unreported = find_unreported(a, a->at.step);
+
+	return unreported.number > 0 ? unreported.worker
+				     : job_status_last_attempt(a->status, a->at.step).worker;
+}
+
+bool output_attempts_is_unreported(const struct output_attempts *a)
+{
+	return a->at.attempt > 0 && find_unreported(a, a->at.step).number == a->at.attempt;
 }
 
 bool output_attempts_is_superseded(const struct output_attempts *a)

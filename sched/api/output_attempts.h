@@ -29,6 +29,12 @@ struct output_selection {
 	uint32_t hold_s;
 };
 
+/* A step's last attempt in an ended job, if it left no result, for example because it was lost. */
+struct unreported_attempt {
+	uint32_t number; /* 0: none */
+	struct id worker;
+};
+
 struct output_attempts {
 	const struct output_selection *selection;
 	const struct job_status *status;
@@ -36,6 +42,7 @@ struct output_attempts {
 	uint32_t highest_attempt; /* of the job, when `at` was chosen */
 	bool has_history;
 	bool ran_in_attempt[STEPS_MAX]; /* from the job's history, for selection->attempt */
+	struct unreported_attempt unreported[STEPS_MAX]; /* likewise, without that */
 };
 
 enum output_refusal {
@@ -50,7 +57,7 @@ enum output_refusal output_attempts_init(struct output_attempts *a,
 					 const struct output_selection *selection,
 					 const struct job_status *status);
 /* Whether the status cannot tell the steps of the selected attempt, because it has only the last
- * attempt of each. */
+ * attempt of each. Or whether it may lack a last attempt, which ended without a report. */
 bool output_attempts_needs_history(const struct output_attempts *a);
 /* Takes the response to RPC_JOB_ATTEMPTS, or no bytes if there is none. */
 void output_attempts_add_history(struct output_attempts *a, struct bytes listing);
@@ -60,5 +67,9 @@ bool output_attempts_advance(struct output_attempts *a);
 bool output_attempts_expects_more(const struct output_attempts *a);
 /* Whether the attempt at `at` is assigned to a worker and has no result yet. */
 bool output_attempts_is_live(const struct output_attempts *a);
+/* The worker of the last attempt of the step at `at`. */
+struct id output_attempts_last_worker(const struct output_attempts *a);
+/* Whether the status has nothing about the attempt at `at`, with which a job with several steps ended. */
+bool output_attempts_is_unreported(const struct output_attempts *a);
 /* Whether the job has moved on from the attempt at `at`: its step will run, or has run, again. */
 bool output_attempts_is_superseded(const struct output_attempts *a);
