@@ -15,7 +15,7 @@
 #define OUTPUT_WINDOW_MIN (UINT64_C(4) << 20)
 /* A new attempt counts as held from its beginning for this long, or until its first reader arrives. */
 #define OUTPUT_FIRST_READER_US UINT64_C(30000000)
-/* Removing data takes time, in which the keeper enforces no lease. */
+/* Removing data takes time, in which the file cannot be written. */
 #define OUTPUT_DROP_STEP_MAX (UINT64_C(256) << 20)
 
 struct limited_stream {

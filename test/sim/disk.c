@@ -25,7 +25,8 @@ struct file {
 	struct undo *undo;
 	size_t undos;
 	bool lazy; /* nobody synced it: when the power goes it may hold `older`, or be gone, or torn */
-	uint64_t lazy_us; /* since then */
+	uint64_t lazy_us;  /* since then */
+	size_t synced_len; /* see files_sync() */
 	bool was;
 	struct buffer older;
 	bool broken; /* an APPEND found no room: its SYNCs fail until that place is written, as the doors have it */
@@ -250,6 +251,13 @@ void files_write_unsynced(struct files *f, const char *name, uint64_t offset, st
 	write_at(file, offset, body, false);
 	file->lazy = true;
 	file->lazy_us = now_us;
+}
+
+void files_sync(struct files *f, const char *name)
+{
+	struct file *file = file_make(f, name);
+
+	file->synced_len = file->live.len;
 }
 
 static bool is_at_risk(const struct file *f, uint64_t now_us)
@@ -573,8 +581,9 @@ static bool survives(struct sim *s, struct file *f)
 
 	if (!is_at_risk(f, s->now_us) || dice == 0)
 		return true;
-	if (dice == 1) {
-		f->live.len = (size_t)rng_below(&s->rng, f->live.len + 1);
+	if (dice == 1 || f->synced_len > 0) {
+		f->live.len =
+			f->synced_len + (size_t)rng_below(&s->rng, f->live.len - f->synced_len + 1);
 		return true;
 	}
 	if (!f->was)

@@ -31,16 +31,6 @@ static void begin_read(struct output_client *c)
 		memcpy(current_read(c)->due, p->printed, sizeof(p->printed));
 }
 
-/* A known fault: the keeper does not sync the index before it removes a gap's data. After a power
- * failure, the worker can serve the hole as zeros. */
-static bool may_be_unrecorded_hole(const struct printer *p, uint32_t stream, uint64_t offset,
-				   size_t len)
-{
-	const struct output_gap gap = p->limit.streams[stream].gap;
-
-	return p->is_forfeited && offset < gap.to && offset + len > gap.from;
-}
-
 static void on_data(void *context, uint32_t stream, uint64_t wall_us, struct bytes data)
 {
 	struct output_client *c = context;
@@ -48,8 +38,7 @@ static void on_data(void *context, uint32_t stream, uint64_t wall_us, struct byt
 	const struct printer *p = printing_find(c->s, read->attempt);
 
 	if (!p || read->offset[stream] + data.len > p->printed[stream] ||
-	    !(printing_matches(read->attempt, stream, read->offset[stream], data) ||
-	      may_be_unrecorded_hole(p, stream, read->offset[stream], data.len)))
+	    !printing_matches(read->attempt, stream, read->offset[stream], data))
 		sim_break(c->s, "a reader gets the bytes that were printed",
 			  "job %s, step %u, attempt %u: %zu bytes at %" PRIu64 " of stream %u",
 			  id_text(c->job).s, read->attempt.step, read->attempt.number, data.len,

@@ -144,6 +144,8 @@ static void extend_gaps(struct sim *s, struct printer *p)
 			continue;
 		p->limit.streams[i].gap = gap;
 		write_header(s, p);
+
+		files_sync(p->host->files, spool_path(p->attempt, "out.index").s);
 		punch_hole(s, p, i, max_u64(old.to, gap.from), gap.to);
 		if (p->cut_us == 0)
 			p->cut_us = s->now_us;

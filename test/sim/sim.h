@@ -382,6 +382,8 @@ void files_put(struct files *f, const char *name, struct bytes body);
 /* A power failure within WRITTEN_US may shorten or delete the file, unless it is synced. */
 void files_write_unsynced(struct files *f, const char *name, uint64_t offset, struct bytes body,
 			  uint64_t now_us);
+/* A power failure no longer deletes the file, or makes it shorter than it is now. */
+void files_sync(struct files *f, const char *name);
 void files_drop(struct files *f, const char *name);
 bool files_have(const struct files *f, const char *name);
 /* What counts its lives is as it was so many lives ago. */

@@ -1,5 +1,5 @@
 /* Applies the limits of sched/keeper/output_limit.h to the running children. While none has large
- * output, it has no work. */
+ * or cut output, it has no work. */
 #include "core/base/grow.h"
 #include "core/base/minmax.h"
 #include "sched/keeper/os/children_internal.h"
@@ -8,12 +8,20 @@
 #define IDLE_CHECK_US SECOND_US
 /* A job that has waited this long is reported to the agent. */
 #define BLOCKED_US (5 * SECOND_US)
+/* A writer without a window waits while more than this of its gap is still on the disk. */
+#define UNPUNCHED_MAX OUTPUT_WINDOW_MIN
+
+static bool is_limited(const struct children *c, const struct child *child)
+{
+	return child->output.puncher != NULL ||
+	       output_limit_is_large(&child->output.limit, c->output_sharing.spool_max);
+}
 
 void child_schedule_output_limit(struct children *c, const struct child *child)
 {
 	struct output_sharing *sharing = &c->output_sharing;
 
-	if (output_limit_is_large(&child->output.limit, sharing->spool_max))
+	if (is_limited(c, child))
 		sharing->due_us =
 			min_u64(sharing->due_us, sharing->checked_us + OUTPUT_INDEX_INTERVAL_US);
 }
@@ -58,14 +66,29 @@ static void share_spool(struct children *c, uint64_t now_us)
 	output_limits_share(sharing->limits, count, sharing->spool_max, sharing->room, now_us);
 }
 
+/* The part of a gap that is still on the disk counts towards a window. */
+static uint64_t allowed_size(const struct output_limit *limit, uint32_t stream, uint64_t unpunched)
+{
+	const uint64_t allowed = output_limit_allowed_size(limit, stream);
+
+	if (allowed == UINT64_MAX)
+		return unpunched > UNPUNCHED_MAX ? 0 : UINT64_MAX;
+	return allowed - min_u64(allowed, unpunched);
+}
+
 static void apply_limit(struct children *c, struct child *child, uint64_t now_us)
 {
 	if (output_watch_drop(&child->output, false, now_us))
 		child_schedule_output_limit(c, child); /* there may be more to drop */
 	/* A packer prints little, and must not wait for a reader. */
-	for (uint32_t i = 0; i < STREAM_COUNT && !child->is_packer; i++)
+	for (uint32_t i = 0; i < STREAM_COUNT && !child->is_packer; i++) {
+		const uint64_t unpunched = hole_puncher_pending_bytes(child->output.puncher, i);
+
 		output_pump_allow(&child->pump, i,
-				  output_limit_allowed_size(&child->output.limit, i));
+				  allowed_size(&child->output.limit, i, unpunched));
+		if (unpunched > 0)
+			child_schedule_output_limit(c, child);
+	}
 }
 
 static void note_if_blocked(struct children *c, struct child *child, uint64_t now_us)
@@ -95,10 +118,11 @@ void children_limit_output(struct children *c, uint64_t now_us)
 	sharing->has_large_output = false;
 	sharing->blocked_job = id_none;
 	LIST_FOREACH (child, &c->running, link) {
-		if (!output_limit_is_large(&child->output.limit, sharing->spool_max))
+		if (!is_limited(c, child))
 			continue;
 		sharing->due_us = min_u64(sharing->due_us, now_us + IDLE_CHECK_US);
-		sharing->has_large_output = true;
+		sharing->has_large_output |=
+			output_limit_is_large(&child->output.limit, sharing->spool_max);
 		apply_limit(c, child, now_us);
 		note_if_blocked(c, child, now_us);
 	}

@@ -103,6 +103,7 @@ static void child_free(struct children *c, struct child *child)
 	c->reserving_count -= child->has_reservation;
 	if (child->unisolated_workdir != NULL)
 		LIST_REMOVE(child, unisolated_link);
+	output_watch_fini(&child->output);
 	free(child->unisolated_workdir);
 	free(child->shared_workdir);
 	free(child->packer);

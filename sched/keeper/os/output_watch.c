@@ -7,7 +7,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "core/base/minmax.h"
 #include "core/os/clock.h"
 #include "core/os/fd.h"
 
@@ -22,7 +21,25 @@ void output_watch_init(struct output_watch *w, const char *out_path, const char 
 	snprintf(w->paths[STREAM_ERR], sizeof(w->paths[0]), "%s", err_path);
 }
 
+void output_watch_fini(struct output_watch *w)
+{
+	hole_puncher_close(w->puncher);
+	w->puncher = NULL;
+}
+
 /* --- Index --- */
+
+struct index_path {
+	char s[KEEPER_TEXT_MAX + 8];
+};
+
+static struct index_path index_path(const struct output_watch *w)
+{
+	struct index_path path;
+
+	snprintf(path.s, sizeof(path.s), "%s.index", w->paths[STREAM_OUT]);
+	return path;
+}
 
 static void encode_header(const struct output_watch *w, uint8_t out[OUTPUT_INDEX_HEADER_SIZE])
 {
@@ -34,11 +51,9 @@ static void encode_header(const struct output_watch *w, uint8_t out[OUTPUT_INDEX
 
 static bool write_index(struct output_watch *w, const void *bytes, size_t len, uint64_t offset)
 {
-	char path[KEEPER_TEXT_MAX + 8];
 	uint8_t header[OUTPUT_INDEX_HEADER_SIZE];
 
-	snprintf(path, sizeof(path), "%s.index", w->paths[STREAM_OUT]);
-	AUTO_FD fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0640);
+	AUTO_FD fd = open(index_path(w).s, O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0640);
 	if (fd < 0)
 		return false; /* directory removed or disk full; readers work without an index */
 	encode_header(w, header);
@@ -72,16 +87,14 @@ static bool extend_gap(struct output_watch *w, uint32_t stream, struct output_ga
 
 	*gap = wanted;
 	encode_header(w, header);
-	const bool is_recorded = write_index(w, header, sizeof(header), 0);
-	AUTO_FD fd = is_recorded ? open(w->paths[stream], O_WRONLY | O_CLOEXEC | O_NOFOLLOW) : -1;
-	if (fd < 0) {
+	if (!write_index(w, header, sizeof(header), 0)) {
 		*gap = previous;
 		return false;
 	}
-	const uint64_t from = max_u64(previous.to, wanted.from);
-
-	(void)!fallocate(fd, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, (off_t)from,
-			 (off_t)(wanted.to - from));
+	if (w->puncher == NULL)
+		w->puncher = hole_puncher_open(index_path(w).s, w->paths[STREAM_OUT],
+					       w->paths[STREAM_ERR]);
+	hole_puncher_add(w->puncher, stream, wanted);
 	return true;
 }
 

@@ -9,6 +9,7 @@
 #include <stdint.h>
 
 #include "core/base/limits.h"
+#include "sched/keeper/os/hole_puncher.h"
 #include "sched/keeper/output_limit.h"
 
 struct output_watch {
@@ -18,11 +19,13 @@ struct output_watch {
 	bool has_index;            /* the index header has been written */
 	struct output_index_writer index;
 	struct output_limit limit;
+	struct hole_puncher *puncher; /* NULL until the first gap */
 };
 
 /* The caller schedules the first check by setting `next_check_us`. */
 void output_watch_init(struct output_watch *w, const char *out_path, const char *err_path,
 		       uint64_t max_output, uint64_t now_us);
+void output_watch_fini(struct output_watch *w);
 /* Handle an inotify event. If `wd` belongs to this job, make a check due and return true. */
 bool output_watch_notify(struct output_watch *w, int32_t wd, uint64_t now_us);
 /* Check the files if that is due. Returns whether the output grew. */

@@ -295,7 +295,12 @@ static void the_middle_of_too_much_output_is_cut_and_that_is_said(void **state)
 	int fd = open(path, O_RDONLY);
 	struct stat st;
 	assert_int_equal(fstat(fd, &st), 0);
-	assert_true(st.st_blocks * 512 <= 40960 + 3 * 4096);
+	/* The hole follows the sync of the index, for which the exit does not wait. */
+	for (int waited_ms = 0; st.st_blocks * 512 > 40960 + 3 * 4096; waited_ms++) {
+		assert_true(waited_ms < 20000);
+		usleep(1000);
+		assert_int_equal(fstat(fd, &st), 0);
+	}
 	assert_int_equal(pread(fd, text, 1, (off_t)cut.from - 1), 1); /* not a byte of ours in it */
 	assert_int_equal(text[0], 'a');
 	assert_int_equal(pread(fd, text, 1, (off_t)cut.to), 1);
