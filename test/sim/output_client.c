@@ -72,7 +72,7 @@ static void on_loss(void *context, const struct output_loss *loss)
 		read->offset[loss->stream] += loss->bytes;
 	read->has_loss = true;
 	if (!output_attempts_is_superseded(&c->reader.attempts))
-		read->fails_client = c->has_failed = true;
+		read->has_failing_loss = read->fails_client = c->has_failed = true;
 }
 
 static const struct attempt_read *find_read(const struct output_client *c, struct attempt attempt)

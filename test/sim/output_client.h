@@ -24,7 +24,8 @@ struct attempt_read {
 	uint64_t first_data_us;        /* from a worker; 0 if none came */
 	uint64_t large_data_us;        /* when it had got more than OUTPUT_TAIL_MAX; likewise */
 	bool has_gap, has_loss;
-	bool fails_client; /* a loss does not, if the job runs again */
+	bool fails_client;
+	bool has_failing_loss; /* that of a superseded attempt fails no client */
 };
 
 struct client_request {

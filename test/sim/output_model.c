@@ -238,7 +238,7 @@ static enum read_outcome explain(const struct output_model *m, const struct outp
 		return job_status_succeeded(&c->status) ? READ_UNEXPLAINED : READ_NOT_STARTED;
 	if (p->is_forfeited)
 		return READ_FORFEITED;
-	return read->has_loss ? explain_loss(m, c, p) : explain_gap(m, c, p);
+	return read->has_failing_loss ? explain_loss(m, c, p) : explain_gap(m, c, p);
 }
 
 enum read_outcome output_model_check_client(struct output_model *m, const struct output_client *c)
