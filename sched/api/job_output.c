@@ -270,13 +270,23 @@ static void give_up(struct job_output *r, struct bytes reason, bool may_return)
 	move_to(r, OUTPUT_DRAINED);
 }
 
+static bool was_waited_for(const struct job_output *r)
+{
+	const struct bytes ids = r->attempts.selection->silent_workers;
+
+	for (size_t at = 0; at < ids.len; at += sizeof(r->worker))
+		if (memcmp(ids.data + at, &r->worker, sizeof(r->worker)) == 0)
+			return true;
+	return false;
+}
+
 static bool is_worth_waiting_for(const struct job_output *r, uint64_t now_us)
 {
 	const struct job_status *status = r->attempts.status;
 
 	if (status->worker_is_removed && id_equal(r->worker, status->worker))
 		return false;
-	if (r->sighting == SIGHTING_ABANDONED)
+	if (r->sighting == SIGHTING_ABANDONED || was_waited_for(r))
 		return false;
 	return !record_has_the_rest(r) && !is_step_recorded_as_silent(r) && has_patience(r, now_us);
 }

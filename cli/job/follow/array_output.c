@@ -34,6 +34,7 @@ struct array_output array_output_of(struct element_rounds *rounds,
 				    struct ordered_output *ordered)
 {
 	return (struct array_output){.rounds = rounds,
+				     .silent_workers = BUFFER_INIT(FRAME_MAX),
 				     .options = options,
 				     .ordered = ordered,
 				     .followed_position = NO_POSITION};
@@ -42,6 +43,7 @@ struct array_output array_output_of(struct element_rounds *rounds,
 void array_output_fini(struct array_output *a)
 {
 	free(a->failed_attempts);
+	buffer_fini(&a->silent_workers);
 }
 
 static uint32_t index_at(const struct array_output *a, uint32_t position)
@@ -66,6 +68,9 @@ static void add_result(struct array_output *a, const struct follow_result *resul
 	a->is_lost = a->is_lost || result->output_lost;
 	a->rounds->has_missed_output |= result->worker_is_silent;
 	a->is_cut = a->is_cut || result->output_cut;
+	if (result->worker_is_silent && (!a->options->until_end || a->rounds->counts.has_ended))
+		(void)!buffer_append(&a->silent_workers,
+				     bytes_of(&result->worker, sizeof(result->worker)));
 }
 
 static void note_refusal(struct array_output *a, uint32_t position)
@@ -140,6 +145,7 @@ int array_output_follow(struct array_output *a, struct client *c, struct follow_
 {
 	options->job = job_array_element_id(a->options->job, index_at(a, position));
 	options->report_progress = options->report_waiting = false;
+	options->silent_workers = buffer_bytes(&a->silent_workers);
 	return a->ordered ? follow_in_turn(a, c, options, position)
 			  : follow_labelled(a, c, options, position);
 }

@@ -22,7 +22,8 @@ struct array_output {
 	/* By position: one more than the attempt whose output was taken, if that did not succeed; or 0. */
 	uint32_t *failed_attempts;
 	uint32_t failed_capacity;
-	uint32_t refused_end; /* there was room for every element from this position on */
+	struct buffer silent_workers; /* each is waited for once, unless the array is followed */
+	uint32_t refused_end;         /* there was room for every element from this position on */
 };
 
 struct array_output array_output_of(struct element_rounds *rounds,

@@ -561,7 +561,8 @@ struct output_selection follow_selection(const struct follow_options *options)
 		.tail_bytes = max_u64(estimate, TAIL_BYTES_MIN),
 		.since_us = options->since_us,
 		.reader = reader_id(options->step),
-		.hold_s = OUTPUT_HOLD_MAX_S};
+		.hold_s = OUTPUT_HOLD_MAX_S,
+		.silent_workers = options->silent_workers};
 }
 
 static void follower_init(struct follower *f, struct client *c,
@@ -661,6 +662,8 @@ static int run_followers(struct follower *all, uint32_t count, struct follow_res
 		out->output_lost |= f->output_lost;
 		out->output_cut |= f->output_cut;
 		out->worker_is_silent |= f->worker_is_silent;
+		if (f->worker_is_silent)
+			out->worker = f->reader.worker;
 		if (f->reader_ended && code == EXIT_OK && f->client->fd >= 0)
 			open_holds_forget(f->options->job, f->selection.reader);
 		follower_fini(f);

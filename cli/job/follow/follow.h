@@ -36,6 +36,7 @@ struct follow_options {
 	uint64_t tail_lines;
 	uint64_t since_us;                  /* skip output before this wall-clock time */
 	struct early_output *early_output;  /* optional: has the beginning of some attempts */
+	struct bytes silent_workers;        /* see struct output_selection */
 	volatile sig_atomic_t *interrupted; /* optional; set by a signal handler */
 };
 
@@ -54,6 +55,7 @@ struct follow_result {
 	bool stdout_closed;          /* following stopped; the job may still be running */
 	bool output_lost;            /* some output was unavailable */
 	bool worker_is_silent;       /* that was after waiting for its worker in vain */
+	struct id worker;            /* that one */
 	bool output_cut;             /* the worker dropped some, at max_output or on a full disk */
 	bool may_lack_input;         /* see job_status_may_lack_input() */
 	bool is_array;               /* no output was printed; see cli/job/follow/array_follow.h */

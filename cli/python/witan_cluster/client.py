@@ -113,25 +113,17 @@ class Client:
             raise ValueError("run() takes one job; use submit() for an array")
         job = self.submit(command, **attributes)
         try:
-            status = job.wait()
+            status, printed = job._wait_with_output()
         except KeyboardInterrupt:
             job.cancel()
             raise
-        output, losses = {"stdout": b"", "stderr": b""}, []
-        if status["worker"]:
-            for stream in output:
-                try:
-                    output[stream] = job.logs(stream)
-                except IncompleteOutputError as error:
-                    output[stream] = error.partial
-                    losses.append(str(error))
-        stdout, stderr = output["stdout"], output["stderr"]
+        stdout, stderr = bytes(printed.streams["stdout"]), bytes(printed.streams["stderr"])
         if check and not status["succeeded"]:
             raise JobError(f"{describe_failure(status)}\n{stderr[-2000:].decode(errors='replace')}".strip(), status)
         reason = status.get("failure") or status["reason"]
         result = Result(job, status["succeeded"], status["exit_code"], reason, stdout, stderr)
-        if losses:
-            raise IncompleteOutputError("; ".join(dict.fromkeys(losses)), result)
+        if printed.losses:
+            raise IncompleteOutputError("; ".join(dict.fromkeys(printed.losses)), result)
         return result
 
     def job(self, job_id: str) -> Job:

@@ -23,6 +23,7 @@ from .stage import Stage, has_stages
 from .transport import Transport, with_query
 
 POLL_S = 10.0
+FOLLOW_AFTER_S = 5.0  # a worker waits 30 s for a job's first reader
 # After these, a download lacks something that was asked for.
 # UPGRADE_FROM(0.6.0): delete "incomplete"; its nodes send it for an element's "unmatched".
 FAILING_LOSSES = ("lost", "missing", "unmatched", "incomplete", "not_run", "released")
@@ -106,6 +107,23 @@ class Job:
                 return status
             if is_late:
                 raise TimeoutError(f"job {self.id} is still {status['state']}")
+
+    def _wait_with_output(self) -> tuple[dict[str, Any], output.Output]:
+        """A short job's output is read after its end, which is faster."""
+        status = self._poll(FOLLOW_AFTER_S)
+        if not status["ended"]:
+            followed = output.follow_last_attempts(self._transport, self._path, self.id)
+            return self.wait(), followed
+        if status["replicating"] or status.get("replication_failed"):
+            status = self.wait()
+        stored = output.Output()
+        for stream, data in stored.streams.items() if status["worker"] else ():
+            try:
+                data += self.logs(stream)
+            except IncompleteOutputError as error:
+                data += error.partial
+                stored.losses.append(str(error))
+        return status, stored
 
     def cancel(self) -> None:
         """Cancel the job, unless it has ended."""

@@ -4,6 +4,7 @@ from __future__ import annotations
 import base64
 import warnings
 from contextlib import suppress
+from dataclasses import dataclass, field
 from typing import Any, Iterator
 
 from .errors import ApiError, IncompleteOutputError
@@ -46,6 +47,34 @@ def read(transport: Transport, job_path: str, job_id: str, stream: str | None, t
     with suppress(ApiError, Interrupted):
         return bytes(transport.try_call("GET", raw_path(job_path, stream, tail_bytes), timeout_s=RAW_TIMEOUT_S))
     return collect(job_id, events(transport, job_path, stream=stream, tail_bytes=tail_bytes, follow=False))
+
+
+@dataclass
+class Output:
+    streams: dict[str, bytearray] = field(default_factory=lambda: {"stdout": bytearray(), "stderr": bytearray()})
+    losses: list[str] = field(default_factory=list)
+
+
+def follow_last_attempts(transport: Transport, job_path: str, job_id: str) -> Output:
+    """What read() would return after the job's end. But a job waits for this reader, instead of being cut."""
+    steps: dict[int, Output] = {}
+    attempts: dict[int, int] = {}
+    for name, event in events(transport, job_path):
+        if name not in ("attempt", "output", "gap"):
+            continue
+        step = event["step"]
+        if attempts.get(step) != event["attempt"]:
+            attempts[step], steps[step] = event["attempt"], Output()
+        if name == "output":
+            steps[step].streams[event["stream"]] += data_of(event)
+        elif name == "gap":
+            steps[step].losses.append(describe_gap(job_id, event))
+    whole = Output()
+    for step in sorted(steps):
+        whole.losses += steps[step].losses
+        for stream, data in steps[step].streams.items():
+            whole.streams[stream] += data
+    return whole
 
 
 def follow(transport: Transport, job_path: str, job_id: str) -> Iterator[tuple[str, bytes]]:

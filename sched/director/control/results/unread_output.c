@@ -38,13 +38,14 @@ static bool fits_record(const struct job *job, const struct attempt_report *repo
 uint64_t unread_output_record_report(const struct director *d, struct job *job, struct id worker,
 				     const struct attempt_report *report)
 {
-	if (fits_record(job, report) || report->results_bytes > 0 ||
-	    schema_upgrade_committed(d) < SCHEMA_TERMS)
+	if (fits_record(job, report) || schema_upgrade_committed(d) < SCHEMA_TERMS)
 		return 0;
 	const struct job_entry *entry = job_index_find(&d->jobs, job->id);
 	const struct array_state *array = entry ? job_index_parent_array(&d->jobs, entry) : NULL;
 
 	if (!array || array->results.is_output_unwanted || is_room_exhausted(d, array, worker))
+		return 0;
+	if (report->results_bytes > 0 && !reader_table_find(d, array->job))
 		return 0;
 	job->results.output_bytes += report->out_size + report->err_size;
 	job->results.keep_s = (uint32_t)max_u64(job->results.keep_s, report->results_keep_s);

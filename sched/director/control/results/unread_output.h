@@ -2,8 +2,8 @@
  * `--results` has stored it, or its owner deletes it. Otherwise it has a term (output_terms.h).
  *
  * That concerns an element whose record cannot hold all that it printed. Output beside an archive stays
- * with that instead. A client that takes the output as the elements end releases it as it goes
- * (array_readers.h).
+ * with that instead, unless a client takes the output as the elements end. Such a client releases it as
+ * it goes (array_readers.h).
  *
  * Smaller output needs no file. The history keeps those elements as if the array had `keep`, but they make
  * no array wait, so that ends once the state is half full. */
