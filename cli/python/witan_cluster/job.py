@@ -16,7 +16,7 @@ from urllib.parse import quote
 from . import files, output
 from .array_files import ArrayFiles
 from .array_output import STREAMS, ArrayOutput
-from .errors import ApiError, JobError, WitanError
+from .errors import ApiError, IncompleteOutputError, JobError, WitanError
 from .merge import MergedArchive
 from .rounds import Rounds
 from .stage import Stage, has_stages

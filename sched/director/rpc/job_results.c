@@ -308,7 +308,7 @@ void rpc_handle_output_release(struct director *d, const struct rpc_request *req
 	if (is_valid && args.read == RESULTS_STORED) {
 		job.progress.has_reader = false;
 		reply_ok_on_commit(unread_output_stage_release(d, entry, &job), reply);
-	} else if (is_valid && file_is_needed(d, entry, FILE_OUTPUT)) {
+	} else if (is_valid && file_is_needed(d, entry, FILE_UNREAD_OUTPUT)) {
 		reply_ok_on_commit(unread_output_stage_read(d, entry, &job), reply);
 	} else {
 		reply_ok(reply, d->outbox);
@@ -342,7 +342,7 @@ void rpc_handle_results_delete(struct director *d, const struct rpc_request *req
 		return;
 	const bool saves_files = job.spec.exec_options.files.download.len > 0;
 
-	if (!saves_files && job_is_array(&job) && file_is_needed(d, entry, FILE_OUTPUT)) {
+	if (!saves_files && job_is_array(&job) && file_is_needed(d, entry, FILE_UNREAD_OUTPUT)) {
 		struct pending_batch *batch = unread_output_stage_release(d, entry, &job);
 
 		reply_ok_on_commit(batch, reply);

@@ -94,9 +94,10 @@ static bool stays_with_results(const struct director *d, const struct job_entry 
 	return entry->output_kib > OUTPUT_TAIL_MAX / 1024 && need_of_results(d, entry).for_owner;
 }
 
-static struct file_need need_of_output(const struct director *d, const struct job_entry *entry)
+static struct file_need need_of_output(const struct director *d, const struct job_entry *entry,
+				       bool is_needed)
 {
-	if (!output_terms_is_needed(d, entry) && !stays_with_results(d, entry))
+	if (!is_needed)
 		return (struct file_need){.verdict = FILE_CACHE};
 	return (struct file_need){.verdict = FILE_NEEDED,
 				  .for_owner = entry->ended,
@@ -113,8 +114,11 @@ struct file_need file_need(const struct director *d, const struct job_entry *ent
 		return need_of_unpacked(d, entry);
 	case FILE_CHECKPOINT:
 		return need_of_checkpoint(d, entry);
+	case FILE_UNREAD_OUTPUT:
+		return need_of_output(d, entry, output_terms_is_needed(d, entry));
 	case FILE_OUTPUT:
-		return need_of_output(d, entry);
+		return need_of_output(
+			d, entry, output_terms_is_needed(d, entry) || stays_with_results(d, entry));
 	}
 	return (struct file_need){.verdict = FILE_NEEDED};
 }

@@ -10,10 +10,11 @@
 #include "sched/director/control/results/result_records.h"
 
 enum file_kind {
-	FILE_RESULTS,    /* the archives that result_sources.h lists */
-	FILE_UNPACKED,   /* the directory of an attempt whose results could not be packed */
-	FILE_CHECKPOINT, /* the latest checkpoint */
-	FILE_OUTPUT, /* beyond the record: an element's until it is read (unread_output.h), and any job's while its results await their owner */
+	FILE_RESULTS,       /* the archives that result_sources.h lists */
+	FILE_UNPACKED,      /* the directory of an attempt whose results could not be packed */
+	FILE_CHECKPOINT,    /* the latest checkpoint */
+	FILE_UNREAD_OUTPUT, /* what an element has printed; see unread_output.h */
+	FILE_OUTPUT,        /* that, or what a worker keeps beside the results of any job */
 };
 
 enum file_verdict {

@@ -304,7 +304,7 @@ static void find_output_needs(struct director *d)
 		const bool needs_room = unread_output_may_grow(d, array);
 
 		if (needs_room && !is_counted) {
-			records = count_needed_records(d, FILE_OUTPUT);
+			records = count_needed_records(d, FILE_UNREAD_OUTPUT);
 			is_counted = true;
 		}
 		const bool lacks_records =
@@ -340,7 +340,7 @@ static void list_nearly_full_records(const struct director *d, struct full_quota
 	for (uint32_t i = 0; i < results.count; i++)
 		add_record_warning(out, results.owners[i].owner_hash, SHORTAGE_RECORDS);
 	if (kv_size(d->map) >= state_max / 100 * OUTPUT_RECORDS_PERCENT)
-		output = count_needed_records(d, FILE_OUTPUT);
+		output = count_needed_records(d, FILE_UNREAD_OUTPUT);
 	for (uint32_t i = 0; i < output.count; i++)
 		if (fills_output_records(state_max, &output, output.owners[i].owner_hash))
 			add_record_warning(out, output.owners[i].owner_hash,
@@ -507,7 +507,7 @@ static void add_array(const struct director *d, const struct array_state *array,
 		for (const struct job_entry *entry = job_list_first(results_element_list(array, i));
 		     entry; entry = job_list_next(entry)) {
 			const bool has_results = file_need(d, entry, FILE_RESULTS).for_owner;
-			const bool has_output = file_need(d, entry, FILE_OUTPUT).for_owner;
+			const bool has_output = file_need(d, entry, FILE_UNREAD_OUTPUT).for_owner;
 
 			if (has_results)
 				add_record(&usage->records, entry);

@@ -349,7 +349,8 @@ static enum result_state check_output(const struct director *d, const struct res
 		return check->state;
 	const bool is_replaced = !entry->has_steps && check->attempt.number < entry->attempt;
 
-	return !is_replaced && file_is_needed(d, entry, FILE_OUTPUT) ? check->state : RESULT_CACHE;
+	return !is_replaced && file_is_needed(d, entry, FILE_UNREAD_OUTPUT) ? check->state
+									    : RESULT_CACHE;
 }
 
 static enum result_state check_file(struct director *d, const struct worker_entry *worker,
@@ -672,8 +673,8 @@ static void result_retention_fini(struct director *d)
 bool result_retention_needs_record(const struct director *d, const struct job_entry *entry)
 {
 	return file_need(d, entry, FILE_RESULTS).for_owner ||
-	       file_is_needed(d, entry, FILE_UNPACKED) || file_is_needed(d, entry, FILE_OUTPUT) ||
-	       checkpoints_retain_job(d, entry);
+	       file_is_needed(d, entry, FILE_UNPACKED) ||
+	       file_is_needed(d, entry, FILE_UNREAD_OUTPUT) || checkpoints_retain_job(d, entry);
 }
 
 bool result_retention_uses_quota(const struct director *d, const struct job_entry *entry)

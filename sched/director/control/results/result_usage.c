@@ -151,7 +151,7 @@ void result_usage_add_job(struct result_usage *usage, const struct director *d,
 
 	if (entry->results_kib > 0 && file_is_needed(d, entry, FILE_RESULTS))
 		add_results(usage, d, entry);
-	if (entry->unread_kib > 0 && file_need(d, entry, FILE_OUTPUT).for_owner)
+	if (entry->unread_kib > 0 && file_need(d, entry, FILE_UNREAD_OUTPUT).for_owner)
 		result_usage_add(usage, entry->worker_id, entry->owner_hash, USAGE_OUTPUT,
 				 stored_output_bytes(d, entry->worker_id, entry->unread_kib));
 	if (entry->has_unpacked && file_need(d, entry, FILE_UNPACKED).for_owner) /* size unknown */

@@ -54,14 +54,14 @@ uint64_t unread_output_record_report(const struct director *d, struct job *job, 
 
 bool unread_output_may_grow(const struct director *d, const struct array_state *array)
 {
-	return file_is_needed(d, array->entry, FILE_OUTPUT) && !array->results.is_output_unwanted &&
-	       !reader_table_find(d, array->job);
+	return file_is_needed(d, array->entry, FILE_UNREAD_OUTPUT) &&
+	       !array->results.is_output_unwanted && !reader_table_find(d, array->job);
 }
 
 static struct pending_batch *stage_as_cache(struct director *d, struct job_entry *entry,
 					    struct job *array)
 {
-	const bool was_needed = file_is_needed(d, entry, FILE_OUTPUT);
+	const bool was_needed = file_is_needed(d, entry, FILE_UNREAD_OUTPUT);
 
 	if (schema_upgrade_committed(d) >= SCHEMA_TERMS) {
 		array->results.output_released_us = txn_stamp(d);
