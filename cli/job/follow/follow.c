@@ -603,6 +603,8 @@ static void suggest_earlier_attempt(const struct follower *f)
 
 	if (f->options->until_end || f->options->attempt > 0 || f->status.attempt == 0)
 		return;
+	if (output_attempts_is_unreported(&f->reader.attempts))
+		return;
 	for (uint32_t step = 0; step < f->status.step_count; step++)
 		if (job_status_last_attempt(&f->status, step).attempt >= f->status.attempt)
 			return;
