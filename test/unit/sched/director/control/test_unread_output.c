@@ -27,6 +27,7 @@ static int open_world(void **state)
 	struct world *w = *state = world_open(1000);
 
 	w->level = SCHEMA_LATEST;
+	w->worker[0].can_hold = EXEC_CAP_FILES;
 	start_director(w, 1);
 	return 0;
 }
@@ -212,6 +213,40 @@ static void an_array_that_prints_little_does_not_wait_for_that_quota(void **stat
 	assert_int_equal(run_elements(w, submit_array(w, 20), OUTPUT_TAIL_MAX), 20);
 }
 
+static void run_job_with_results(struct world *w)
+{
+	static const uint8_t tail[OUTPUT_TAIL_MAX];
+	const struct submit_request request = {
+		.spec = {.command = BYTES("\x91\xa4true"),
+			 .exec_options.files.download = BYTES("f\n")}};
+	struct buffer body = BUFFER_INIT(JOB_SIZE_MAX), frame = BUFFER_INIT(FRAME_MAX);
+	const struct id job = submitted_id(
+		w, ask(w, RPC_SUBMIT, 1000, submit_request_encode(&request, &body), &body));
+	struct fake *worker = &w->worker[0];
+	const struct attempt_report report = {.node = worker->id,
+					      .attempt = {.job = job, .number = 1},
+					      .kind = REPORT_ENDED,
+					      .out_size = LARGE,
+					      .out_tail = bytes_of(tail, sizeof(tail)),
+					      .results_keep_s = KEEP_UNTIL_FETCHED,
+					      .results_bytes = 2000};
+	struct held_attempt *held = fake_find(worker, report.attempt);
+
+	assert_non_null(held);
+	held->state = HELD_ENDED;
+	fake_say(w, worker, FRAME_REPORT, attempt_report_encode(&report, &frame), &frame);
+	pass(w, 2, SECOND_US);
+}
+
+static void jobs_with_results_do_not_use_that_quota(void **state)
+{
+	struct world *w = *state;
+
+	for (uint32_t i = 0; i < STATE_SIZE / 2 / OUTPUT_TAIL_MAX; i++)
+		run_job_with_results(w);
+	assert_int_equal(run_elements(w, submit_array(w, 5), LARGE), 5);
+}
+
 static void set_reader(struct world *w, struct id array, bool has_reader)
 {
 	struct array_reader_request request = {.has_reader = has_reader};
@@ -322,6 +357,8 @@ int main(void)
 		cmocka_unit_test_setup_teardown(
 			an_array_that_prints_little_does_not_wait_for_that_quota, open_world,
 			close_world),
+		cmocka_unit_test_setup_teardown(jobs_with_results_do_not_use_that_quota, open_world,
+						close_world),
 		cmocka_unit_test_setup_teardown(
 			output_is_needed_after_a_drain_has_failed_its_element, open_world,
 			close_world),
