@@ -5,6 +5,7 @@
 #include "sched/director/control/results/inputs.h"
 #include "sched/director/control/results/output_terms.h"
 #include "sched/director/control/results/result_terms.h"
+#include "sched/director/control/role/schema_upgrade.h"
 
 /* The copy for a dependent or a drain stays pinned for as long as the results are needed, because
  * their worker may have left since. */
@@ -89,8 +90,12 @@ static struct file_need need_of_checkpoint(const struct director *d, const struc
 	return (struct file_need){.verdict = FILE_NEEDED};
 }
 
+/* Not with several steps or tasks, because a worker treats output without an archive as cache. Nor
+ * below the level at which output can be copied, where a leave would be refused. */
 static bool stays_with_results(const struct director *d, const struct job_entry *entry)
 {
+	if (entry->has_steps || schema_upgrade_committed(d) < SCHEMA_OUTPUT_COPIES)
+		return false;
 	return entry->output_kib > OUTPUT_TAIL_MAX / 1024 && need_of_results(d, entry).for_owner;
 }
 

@@ -14,7 +14,7 @@ enum file_kind {
 	FILE_UNPACKED,      /* the directory of an attempt whose results could not be packed */
 	FILE_CHECKPOINT,    /* the latest checkpoint */
 	FILE_UNREAD_OUTPUT, /* what an element has printed; see unread_output.h */
-	FILE_OUTPUT,        /* that, or what a worker keeps beside the results of any job */
+	FILE_OUTPUT, /* that, or what a worker keeps beside the results of a job with one step */
 };
 
 enum file_verdict {
