@@ -108,13 +108,22 @@ class Job:
             if is_late:
                 raise TimeoutError(f"job {self.id} is still {status['state']}")
 
+    def _has_last_attempts(self, status: dict[str, Any], followed: output.Output) -> bool:
+        """A job that starts over replaces steps that have been read."""
+        if status["attempt"] == 1 or status["step_count"] == 1:
+            return True
+        steps = enumerate(self._transport.items(f"{self._path}/steps"), 1)
+        return followed.attempts == {number: step["attempt"] for number, step in steps if step["attempt"]}
+
     def _wait_with_output(self) -> tuple[dict[str, Any], output.Output]:
         """A short job's output is read after its end, which is faster."""
         status = self._poll(FOLLOW_AFTER_S)
         if not status["ended"]:
             followed = output.follow_last_attempts(self._transport, self._path, self.id)
-            return self.wait(), followed
-        if status["replicating"] or status.get("replication_failed"):
+            status = self.wait()
+            if status["worker"] and self._has_last_attempts(status, followed):
+                return status, followed
+        elif status["replicating"] or status.get("replication_failed"):
             status = self.wait()
         stored = output.Output()
         for stream, data in stored.streams.items() if status["worker"] else ():

@@ -53,13 +53,15 @@ def read(transport: Transport, job_path: str, job_id: str, stream: str | None, t
 class Output:
     streams: dict[str, bytearray] = field(default_factory=lambda: {"stdout": bytearray(), "stderr": bytearray()})
     losses: list[str] = field(default_factory=list)
+    attempts: dict[int, int] = field(default_factory=dict)  # by step
 
 
 def follow_last_attempts(transport: Transport, job_path: str, job_id: str) -> Output:
     """What read() would return after the job's end. But a job waits for this reader, instead of being cut."""
     steps: dict[int, Output] = {}
     attempts: dict[int, int] = {}
-    for name, event in events(transport, job_path):
+    # A stream outlasts the director in silence, whereas the request fails after retry_s.
+    for name, event in transport.events(f"{job_path}/output/stream", lambda: transport.get(job_path)):
         if name not in ("attempt", "output", "gap"):
             continue
         step = event["step"]
@@ -69,7 +71,7 @@ def follow_last_attempts(transport: Transport, job_path: str, job_id: str) -> Ou
             steps[step].streams[event["stream"]] += data_of(event)
         elif name == "gap":
             steps[step].losses.append(describe_gap(job_id, event))
-    whole = Output()
+    whole = Output(attempts=attempts)
     for step in sorted(steps):
         whole.losses += steps[step].losses
         for stream, data in steps[step].streams.items():

@@ -295,7 +295,7 @@ class Transport:
             if not (cursor := page["next_cursor"]):
                 return
 
-    def events(self, path: str) -> Iterator[tuple[str, dict[str, Any]]]:
+    def events(self, path: str, on_idle: Callable[[], object] = lambda: None) -> Iterator[tuple[str, dict[str, Any]]]:
         """The names and data of server-sent events, up to `end`. A broken stream resumes after the last one."""
         headers: dict[str, str] = {}
 
@@ -335,3 +335,5 @@ class Transport:
                 raise ApiError(event[1]["error"]["message"], code=event[1]["error"]["code"])
             if event:
                 yield event
+            else:
+                on_idle()
