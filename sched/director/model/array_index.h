@@ -73,6 +73,7 @@ struct array_state {
 	uint32_t output_count;          /* of the ended elements that have printed something */
 	uint64_t last_output_us;        /* the latest end of one with results.output_bytes */
 	uint64_t taken_us;      /* a client has taken the output of the ends up to this stamp */
+	bool has_output_reader; /* now; for control/arrays/array_readers.h to set */
 	uint32_t next_index;    /* lowest index that may not have a record */
 	uint32_t highest_index; /* no higher index has a record */
 	/* While it `follows`, only elements below this index may start without a record. */

@@ -6,7 +6,6 @@
 
 #include "core/base/grow.h"
 #include "core/base/minmax.h"
-#include "sched/director/control/arrays/reader_table.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/results/result_quota.h"
 #include "sched/director/control/results/result_retention.h"
@@ -22,6 +21,27 @@
 /* The limit is this part of a worker's spool_max, or of the number of outputs that it keeps. */
 #define SPOOL_DIVISOR 4u
 #define UNREAD_MAX    2500u
+
+struct reader_mark {
+	uint32_t end_count;
+	uint64_t total_cost; /* of that many ends */
+	uint64_t ended_us;   /* of the last of them */
+};
+
+struct array_reader {
+	struct id array;
+	uint64_t heard_us;
+	uint32_t counted_ends;
+	uint64_t total_cost, taken_cost;
+	uint64_t announced_cost;   /* the workers know that so much has been taken */
+	struct reader_mark *marks; /* of the ends that have not been taken */
+	uint32_t mark_count, mark_capacity;
+};
+
+struct array_readers_state {
+	struct array_reader *readers;
+	uint32_t count, capacity;
+};
 
 static struct array_state *find_array(const struct director *d, struct id job)
 {
@@ -139,6 +159,14 @@ static uint64_t drop_taken_marks(struct array_reader *reader, uint32_t taken_cou
 
 /* --- Readers --- */
 
+static struct array_reader *find_reader(const struct director *d, struct id array)
+{
+	for (uint32_t i = 0; i < d->array_readers->count; i++)
+		if (id_equal(d->array_readers->readers[i].array, array))
+			return &d->array_readers->readers[i];
+	return NULL;
+}
+
 /* Every worker then asks about all its needed files, so this is not done in each round. */
 static void announce_taken(struct director *d, const struct array_state *array,
 			   struct array_reader *reader)
@@ -154,15 +182,17 @@ static void remove_reader(struct director *d, struct array_reader *reader)
 {
 	struct array_state *array = find_array(d, reader->array);
 
-	if (array)
+	if (array) {
+		array->has_output_reader = false;
 		set_waiting(d, array, false);
+	}
 	free(reader->marks);
 	*reader = d->array_readers->readers[--d->array_readers->count];
 }
 
 void array_readers_remove(struct director *d, struct array_state *array)
 {
-	struct array_reader *reader = reader_table_find(d, array->job);
+	struct array_reader *reader = find_reader(d, array->job);
 
 	if (!reader)
 		return;
@@ -174,7 +204,7 @@ void array_readers_note_position(struct director *d, struct array_state *array,
 				 uint32_t taken_count, bool has_missed)
 {
 	struct array_readers_state *state = d->array_readers;
-	struct array_reader *reader = reader_table_find(d, array->job);
+	struct array_reader *reader = find_reader(d, array->job);
 
 	if (!reader && state->count == READERS_MAX)
 		return;
@@ -185,6 +215,7 @@ void array_readers_note_position(struct director *d, struct array_state *array,
 			.array = array->job,
 			.counted_ends = (uint32_t)min_u64(taken_count, count_ends(array))};
 	}
+	array->has_output_reader = true;
 	reader->heard_us = d->now_us;
 	const uint64_t taken_us = drop_taken_marks(reader, taken_count);
 
