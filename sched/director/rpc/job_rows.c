@@ -711,7 +711,7 @@ void job_rows_add(const struct director *d, struct listing_builder *listing,
 		.d = d, .entry = entry, .job = job, .listing = listing, .caller = caller};
 
 	if (job_is_array(job))
-		row.counts = arrays_count_elements(d, entry, job);
+		row.counts = arrays_count_for_clients(d, entry, job);
 	find_wait(&row);
 	if (listing->view->is_detail)
 		row.failed = find_failed(d, entry, true);

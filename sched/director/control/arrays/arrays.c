@@ -284,6 +284,40 @@ struct array_counts arrays_count_elements(const struct director *d, const struct
 	return counts;
 }
 
+static void uncount_if_pending(const struct director *d, const struct job_entry *element,
+			       enum element_outcome outcome, struct array_counts *counts)
+{
+	struct job stored;
+	const bool has_record = txn_read_job(d, element, &stored) == OK;
+
+	if (has_record && job_state_is_ended(stored.state))
+		return;
+	if (outcome == ELEMENT_SUCCEEDED)
+		counts->succeeded--;
+	else if (outcome == ELEMENT_FAILED && element->state != JOB_CANCELLED)
+		counts->failed--;
+	else
+		counts->cancelled--;
+	if (has_record && job_state_is_assigned(stored.state))
+		counts->running++;
+	else
+		counts->waiting++;
+}
+
+/* Batches commit in order, so the ends that have not are the last of their lists. */
+struct array_counts arrays_count_for_clients(const struct director *d,
+					     const struct job_entry *entry, const struct job *array)
+{
+	const struct array_state *elements = job_index_as_array(&d->jobs, entry);
+	struct array_counts counts = arrays_count_elements(d, entry, array);
+
+	for (enum element_outcome outcome = 0; outcome < ELEMENT_OUTCOME_COUNT; outcome++)
+		for (const struct job_entry *element = job_list_last(&elements->ended[outcome]);
+		     element && !job_entry_is_committed(element); element = job_list_prev(element))
+			uncount_if_pending(d, element, outcome, &counts);
+	return counts;
+}
+
 const char *arrays_progress_text(const struct director *d, const struct job_entry *entry,
 				 const struct job *array, char out[REASON_TEXT_MAX])
 {

@@ -70,6 +70,11 @@ void arrays_reopen(struct director *d, struct job_entry *entry);
 struct array_counts arrays_count_elements(const struct director *d, const struct job_entry *entry,
 					  const struct job *array);
 
+/* The same for clients, which go on to read the elements: an end counts only once it has committed. */
+struct array_counts arrays_count_for_clients(const struct director *d,
+					     const struct job_entry *entry,
+					     const struct job *array);
+
 /* Format those counts. Returns `out`. */
 const char *arrays_progress_text(const struct director *d, const struct job_entry *entry,
 				 const struct job *array, char out[REASON_TEXT_MAX]);

@@ -1,5 +1,7 @@
 /* An array waits for a client that has fallen behind with its elements' output. */
+#include "sched/api/column_reader.h"
 #include "sched/api/files.h"
+#include "sched/api/job_columns.h"
 #include "sched/director/control/context.h"
 #include "test/unit/sched/director_talk.h"
 
@@ -117,6 +119,45 @@ static void it_waits_an_hour_for_a_silent_client(void **state)
 	assert_true(has_started(w, array, next));
 }
 
+static uint64_t shown_count(struct world *w, struct id array, enum job_column column)
+{
+	const struct peer peer = {.id = world_id(0xcc), .link = 900};
+	AUTO_BUFFER arguments = BUFFER_INIT(FRAME_MAX);
+	AUTO_BUFFER encoded = BUFFER_INIT(FRAME_MAX);
+	AUTO_TABLE table = {0};
+
+	assert_int_equal(job_request_encode(id_text(array).s, &arguments), OK);
+	const struct rpc_request request = {
+		.method = RPC_JOB, .typed_cells = true, .arguments = buffer_bytes(&arguments)};
+
+	assert_int_equal(rpc_request_encode(&request, &encoded), OK);
+	world_frame(w, w->leader, &peer, FRAME_REQUEST, ++w->request, &encoded);
+	world_pump(w);
+	const struct heard_answer *answer = answer_of(w, w->request);
+
+	assert_int_equal(table_decode(bytes_of(answer->body, answer->len), &table), OK);
+	return column_read(&table, 0, &job_columns[column]).number;
+}
+
+/* Otherwise a client could not find it, and would yet report it as taken. */
+static void an_end_is_counted_once_the_element_shows_it(void **state)
+{
+	struct world *w = *state;
+	const struct id array = submit_followed_array(w);
+	const enum job_column columns[] = {JOB_COLUMN_ARRAY_SUCCEEDED, JOB_COLUMN_ARRAY_FAILED};
+
+	for (int32_t code = 0; code <= 1; code++) {
+		w->store = STORE_SLOW;
+		end_job(w, 0, job_array_element_id(array, (uint32_t)code + 1), code);
+		assert_int_equal(shown_count(w, array, columns[code]), 0);
+		assert_int_equal(shown_count(w, array, JOB_COLUMN_ARRAY_RUNNING) +
+					 shown_count(w, array, JOB_COLUMN_ARRAY_WAITING),
+				 ELEMENTS - (uint32_t)code);
+		world_release(w, STORE_GOOD);
+		assert_int_equal(shown_count(w, array, columns[code]), 1);
+	}
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, open_world, close_world)
@@ -124,6 +165,7 @@ int main(void)
 		TEST(output_that_fits_the_records_makes_no_array_wait),
 		TEST(unread_failures_make_it_wait_until_the_client_has_taken_them),
 		TEST(it_waits_an_hour_for_a_silent_client),
+		TEST(an_end_is_counted_once_the_element_shows_it),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
