@@ -227,7 +227,10 @@ class Job:
                     "job %s: %s may have the only copy of some results; fetch() into the same directory uses it",
                     self.id, stage.path)
             raise
-        stage.remove()
+        else:
+            stage.remove()
+        finally:
+            stage.close()
 
     @contextmanager
     def _download(self, directory: Path) -> Iterator[Download]:

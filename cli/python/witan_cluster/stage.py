@@ -7,6 +7,7 @@ delivered, and a later fetch() continues it.
 """
 from __future__ import annotations
 
+import fcntl
 import http.client
 import os
 import re
@@ -65,11 +66,25 @@ class Stage:
     def __init__(self, directory: Path, array_id: str) -> None:
         self.path = directory / f"{PREFIX}{array_id}"
         self.elements: dict[int, Staged] = {}  # by index
+        self._lock_fd: int | None = None
         if os.path.lexists(self.path):
-            check_directory(self.path)
-            self._load()
+            with files.storing(self.path):
+                self._open()
 
-    def _load(self) -> None:
+    def close(self) -> None:
+        if self._lock_fd is not None:
+            os.close(self._lock_fd)
+            self._lock_fd = None
+
+    def _open(self) -> None:
+        """Two calls would each confirm what the other has yet to take, and one would remove the other's stage."""
+        check_directory(self.path)
+        self._lock_fd = os.open(self.path, os.O_RDONLY | os.O_DIRECTORY)
+        try:
+            fcntl.flock(self._lock_fd, fcntl.LOCK_EX | fcntl.LOCK_NB)
+        except BlockingIOError:
+            self.close()
+            raise WitanError(f"another fetch() is copying the same job's results into {self.path.parent}") from None
         for path in self.path.glob("*"):
             if match := FILE_NAME.fullmatch(path.name):
                 index, staged = int(match[1]), Staged(path, int(match[2]), match[3], match[4])
@@ -79,9 +94,10 @@ class Stage:
     def store(self, index: int, attempt: int, response: http.client.HTTPResponse) -> bool:
         """Keep an element's download. Returns whether that has an archive. It is durable after sync()."""
         with files.storing(self.path):
-            self.path.parent.mkdir(parents=True, exist_ok=True)
-            self.path.mkdir(0o700, exist_ok=True)
-            check_directory(self.path)
+            if self._lock_fd is None:
+                self.path.parent.mkdir(parents=True, exist_ok=True)
+                self.path.mkdir(0o700, exist_ok=True)
+                self._open()
             fd, temporary = tempfile.mkstemp(dir=self.path)
         out = open(fd, "wb")
         try:
@@ -108,4 +124,5 @@ class Stage:
             files.sync_directories(self.path, [])
 
     def remove(self) -> None:
-        shutil.rmtree(self.path, ignore_errors=True)
+        if self._lock_fd is not None:  # otherwise a stage there is that of another call
+            shutil.rmtree(self.path, ignore_errors=True)
