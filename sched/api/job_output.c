@@ -286,7 +286,8 @@ static bool is_worth_waiting_for(const struct job_output *r, uint64_t now_us)
 
 	if (status->worker_is_removed && id_equal(r->worker, status->worker))
 		return false;
-	if (r->sighting == SIGHTING_ABANDONED || was_waited_for(r))
+	if (r->sighting == SIGHTING_ABANDONED || r->attempts.selection->waits_for_no_worker ||
+	    was_waited_for(r))
 		return false;
 	return !record_has_the_rest(r) && !is_step_recorded_as_silent(r) && has_patience(r, now_us);
 }

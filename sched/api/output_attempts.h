@@ -28,6 +28,7 @@ struct output_selection {
 	uint64_t reader;               /* with the next: see output_hold.h */
 	uint32_t hold_s;
 	struct bytes silent_workers; /* ids: these are asked, but have been waited for already */
+	bool waits_for_no_worker;
 };
 
 /* A step's last attempt in an ended job, if it left no result, for example because it was lost. */

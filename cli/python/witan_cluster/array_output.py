@@ -17,13 +17,15 @@ class ArrayOutput:
     def __init__(self, rounds: Rounds) -> None:
         self._rounds = rounds
         self._gaps: list[str] = []
+        self._failed_workers: set[str | None] = set()  # each is waited for once in a round
 
     def _read_alone(self, element: Element, stream: str | None, tail_bytes: int | None) -> bytes:
-        """This waits for a scheduler, and names a missing part."""
         rounds, name = self._rounds, f"{self._rounds.id}.{element.index}"
         try:
-            return output.read(rounds.transport, rounds.path_of(element.index), name, stream, tail_bytes)
+            return output.read_stream(rounds.transport, rounds.path_of(element.index), name, stream, tail_bytes,
+                                      waits_for_worker=element.worker not in self._failed_workers)
         except IncompleteOutputError as error:
+            self._failed_workers.add(element.worker)
             self._gaps.append(str(error))
             return bytes(error.partial)
         except ApiError as error:
@@ -37,7 +39,8 @@ class ArrayOutput:
         position = 0
         while position < len(reads):
             with suppress(Interrupted):
-                for data in self._rounds.transport.pipeline("GET", paths[position:], lambda _, body: body.read()):
+                for data in self._rounds.transport.pipeline("GET", paths[position:], lambda _, body: body.read(),
+                                                            output.NO_WAIT):
                     yield self._read_alone(*reads[position], tail_bytes) if isinstance(data, ApiError) else data
                     position += 1
             if position < len(reads):
@@ -67,6 +70,7 @@ class ArrayOutput:
 
     def _take(self, elements: list[Element], taken: dict[int, int]) -> Iterator[tuple[Element, bytes, bytes]]:
         """`taken` has the attempt of each index."""
+        self._failed_workers.clear()
         for batch in self._rounds.batches([each for each in elements if taken.get(each.index) != each.attempt]):
             data = self._read([(element, stream) for element in batch if element.has_run for stream in STREAMS])
             for element in batch:

@@ -10,11 +10,13 @@ from typing import Any, Iterator
 from .errors import ApiError, IncompleteOutputError
 from .transport import Interrupted, Transport, with_query
 
-RAW_TIMEOUT_S = 3.0  # so that the scheduler's 15 s of waiting for a lost worker do not pass twice
+# Otherwise a scheduler waits 15 s for a worker that is down. Only the stream does, so that they do not pass twice.
+NO_WAIT = {"Prefer": "wait=0"}
 
 
-def events(transport: Transport, job_path: str, **selection: Any) -> Iterator[tuple[str, dict[str, Any]]]:
-    return transport.events(with_query(f"{job_path}/output/stream", selection))
+def events(transport: Transport, job_path: str, headers: dict[str, str] | None = None,
+           **selection: Any) -> Iterator[tuple[str, dict[str, Any]]]:
+    return transport.events(with_query(f"{job_path}/output/stream", selection), headers=headers)
 
 
 def data_of(event: dict[str, Any]) -> bytes:
@@ -43,10 +45,17 @@ def raw_path(job_path: str, stream: str | None, tail_bytes: int | None) -> str:
     return with_query(f"{job_path}/output", {"stream": stream, "tail_bytes": tail_bytes, "whole": True})
 
 
+def read_stream(transport: Transport, job_path: str, job_id: str, stream: str | None, tail_bytes: int | None,
+                waits_for_worker: bool = True) -> bytes:
+    """This waits for a scheduler, and names a missing part."""
+    headers = None if waits_for_worker else NO_WAIT
+    return collect(job_id, events(transport, job_path, headers, stream=stream, tail_bytes=tail_bytes, follow=False))
+
+
 def read(transport: Transport, job_path: str, job_id: str, stream: str | None, tail_bytes: int | None) -> bytes:
     with suppress(ApiError, Interrupted):
-        return bytes(transport.try_call("GET", raw_path(job_path, stream, tail_bytes), timeout_s=RAW_TIMEOUT_S))
-    return collect(job_id, events(transport, job_path, stream=stream, tail_bytes=tail_bytes, follow=False))
+        return bytes(transport.try_call("GET", raw_path(job_path, stream, tail_bytes), headers=NO_WAIT))
+    return read_stream(transport, job_path, job_id, stream, tail_bytes)
 
 
 @dataclass

@@ -47,6 +47,7 @@ class Connection(http.client.HTTPSConnection):
         super().__init__(*address, context=context, timeout=CONNECT_TIMEOUT_S)
         self.address = address
         self.pid = os.getpid()
+        self.is_idle = False  # every response has been read
 
     def is_reusable(self, address: Address) -> bool:
         """An idle connection becomes readable when the server closes it."""
@@ -192,31 +193,41 @@ class Transport:
         return UnavailableError(f"cannot connect to {text}")
 
     @contextmanager
+    def _use_connection(self, timeout_s: float) -> Iterator[Connection]:
+        """It is closed afterwards, unless the caller has marked it as idle."""
+        address, connection = self.address, None
+        try:
+            connection = self.connect(address)
+            connection.is_idle = False
+            connection.sock.settimeout(timeout_s)
+            yield connection
+        except (OSError, http.client.HTTPException) as error:
+            raise self.fail_over(address, error, connection is not None) from None
+        finally:
+            if connection and connection.is_idle:
+                self.idle.append(connection)
+            elif connection:
+                connection.close()
+
+    def _find_refusal(self, connection: Connection, response: http.client.HTTPResponse) -> ApiError | None:
+        if response.status in RETRYABLE_STATUSES:
+            raise self.fail_over(connection.address, api_error(response), True)
+        return api_error(response) if response.status >= 300 else None
+
+    @contextmanager
     def open(self, method: str, path: str, body: Any = None, headers: Mapping[str, str] | None = None,
              timeout_s: float = READ_TIMEOUT_S) -> Iterator[http.client.HTTPResponse]:
         """One try, which raises Interrupted if it is worth another. A body other than bytes is sent as JSON."""
         headers = {"Authorization": f"Bearer {self.login.token}", **(headers or {})}
         if body is not None and not isinstance(body, bytes):
             body, headers = json.dumps(body).encode(), {**headers, "Content-Type": "application/json"}
-        address, connection = self.address, None
-        try:
-            connection = self.connect(address)
-            connection.sock.settimeout(timeout_s)
+        with self._use_connection(timeout_s) as connection:
             connection.request(method, path, body, headers)
             with connection.getresponse() as response:
-                if response.status in RETRYABLE_STATUSES:
-                    raise self.fail_over(address, api_error(response), True)
-                if response.status >= 300:
-                    raise api_error(response)
+                if refusal := self._find_refusal(connection, response):
+                    raise refusal
                 yield response
-                if response.isclosed():
-                    self.idle.append(connection)
-                    connection = None
-        except (OSError, http.client.HTTPException) as error:
-            raise self.fail_over(address, error, connection is not None) from None
-        finally:
-            if connection:
-                connection.close()
+                connection.is_idle = response.isclosed()
 
     def pipeline(self, method: str, paths: Sequence[str], read: Callable[[int, http.client.HTTPResponse], T],
                  headers: Mapping[str, str] | None = None) -> Iterator[T | ApiError]:
@@ -227,34 +238,20 @@ class Transport:
         headers = {"Authorization": f"Bearer {self.login.token}", "Content-Length": "0", **(headers or {})}
         position = 0
         while position < len(paths):
-            address, connection = self.address, None
-            try:
-                connection = self.connect(address)
-                connection.sock.settimeout(READ_TIMEOUT_S)
-                with connection.sock.makefile("rb", buffering=0) as raw:
-                    responses, sent_count, is_open = PipelinedResponses(raw), position, True
-                    while position < len(paths) and is_open:
-                        if sent_count - position <= PIPELINE_WINDOW // 2:
-                            ahead = paths[sent_count:position + PIPELINE_WINDOW]
-                            connection.send_ahead(method, ahead, headers)
-                            sent_count += len(ahead)
-                        with responses.next_response(method) as response:
-                            if response.status in RETRYABLE_STATUSES:
-                                raise self.fail_over(address, api_error(response), True)
-                            outcome: T | ApiError = (read(position, response) if response.status < 300
-                                                     else api_error(response))
-                            response.read()
-                            is_open = not response.will_close  # as a proxy does after some number of requests
-                        position += 1
-                        yield outcome
-                if is_open:
-                    self.idle.append(connection)
-                    connection = None
-            except (OSError, http.client.HTTPException) as error:
-                raise self.fail_over(address, error, connection is not None) from None
-            finally:
-                if connection:
-                    connection.close()
+            with self._use_connection(READ_TIMEOUT_S) as connection, connection.sock.makefile("rb", buffering=0) as raw:
+                responses, sent_count, is_open = PipelinedResponses(raw), position, True
+                while position < len(paths) and is_open:
+                    if sent_count - position <= PIPELINE_WINDOW // 2:
+                        ahead = paths[sent_count:position + PIPELINE_WINDOW]
+                        connection.send_ahead(method, ahead, headers)
+                        sent_count += len(ahead)
+                    with responses.next_response(method) as response:
+                        outcome: T | ApiError = self._find_refusal(connection, response) or read(position, response)
+                        response.read()
+                        is_open = not response.will_close  # as a proxy does after some number of requests
+                    position += 1
+                    yield outcome
+                connection.is_idle = is_open
 
     def retry(self, operation: Callable[[], T], repeatable: bool = True) -> T:
         """Call `operation` until it succeeds, or has kept failing for retry_s."""
@@ -295,12 +292,13 @@ class Transport:
             if not (cursor := page["next_cursor"]):
                 return
 
-    def events(self, path: str, on_idle: Callable[[], object] = lambda: None) -> Iterator[tuple[str, dict[str, Any]]]:
+    def events(self, path: str, on_idle: Callable[[], object] = lambda: None,
+               headers: Mapping[str, str] | None = None) -> Iterator[tuple[str, dict[str, Any]]]:
         """The names and data of server-sent events, up to `end`. A broken stream resumes after the last one."""
-        headers: dict[str, str] = {}
+        next_headers = dict(headers or {})
 
         def read() -> Iterator[tuple[str, dict[str, Any]] | None]:
-            with self.open("GET", path, headers=headers) as response:
+            with self.open("GET", path, headers=next_headers) as response:
                 fields: dict[str, str] = {}
                 for line in response:
                     if line != b"\n":
@@ -311,7 +309,7 @@ class Transport:
                         response.read()  # so that the connection can be used again
                         return
                     if "id" in fields:
-                        headers["Last-Event-ID"] = fields["id"]
+                        next_headers["Last-Event-ID"] = fields["id"]
                     yield (fields["event"], json.loads(fields["data"])) if "data" in fields else None
                     fields = {}
                 raise ConnectionError("the stream ended early")

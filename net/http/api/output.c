@@ -360,6 +360,7 @@ static struct output_selection read_selection(const struct api_call *call)
 	const json_t *input = call->input;
 	const bool has_events = call->operation->events != NULL;
 	const char *stream = value_string(input, "stream");
+	const char *preference = exchange_header(call->x, "Prefer");
 
 	return (struct output_selection){
 		.step = value_string(input, "step"),
@@ -371,7 +372,8 @@ static struct output_selection read_selection(const struct api_call *call)
 		.tail_bytes = value_u64(input, "tail_bytes", 0),
 		.since_us = value_time_us(input, "since"),
 		.reader = get_u64(call->x->random) | 1,
-		.hold_s = OUTPUT_HOLD_S};
+		.hold_s = OUTPUT_HOLD_S,
+		.waits_for_no_worker = preference && strcmp(preference, "wait=0") == 0};
 }
 
 static void read_output(struct api_call *call)
