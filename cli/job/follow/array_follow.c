@@ -124,7 +124,7 @@ static int visit_batch(struct array_follower *f, const uint32_t *positions, uint
 	return EXIT_OK;
 }
 
-/* The current count includes ends that have yet to commit, which the next round finds. */
+/* UPGRADE_FROM(0.6.0): use the current count. That director's includes ends that have yet to commit. */
 static uint32_t count_unfound_ends(const struct array_follower *f)
 {
 	const uint32_t found = f->rounds.ended_count;

@@ -49,11 +49,11 @@ int element_rounds_run_pipeline(const struct element_rounds *r, struct pipeline 
 static struct bytes encode_announcement(const struct element_rounds *r)
 {
 	const uint32_t awaited_end = r->confirms ? r->handled_count + 1 : AWAITED_END_NONE;
-	struct results_request request = {.confirms = true,
-					  .awaited_end = awaited_end,
-					  .awaited_output =
-						  r->takes_output ? r->taken_count + 1 : 0,
-					  .has_missed_output = r->has_missed_output};
+	struct results_request request = {
+		.confirms = true,
+		.awaited_end = awaited_end,
+		.awaited_output = r->takes_output ? r->taken_count + 1 : 0,
+		.has_missed_output = r->has_missed_output || r->has_unfound_ends};
 
 	id_format(r->job.job, request.prefix);
 	return ARGUMENTS(results_request_encode, &request);
@@ -98,6 +98,7 @@ void element_rounds_start_taking_output(struct element_rounds *r)
 void element_rounds_mark_output_taken(struct element_rounds *r)
 {
 	r->taken_count = r->counts.ended;
+	r->has_unfound_ends = r->ended_count < r->counts.ended;
 }
 
 /* The command may be about to exit, so this waits for the response if the array could wait for it. */
@@ -273,18 +274,17 @@ int element_rounds_begin(struct element_rounds *r)
 	return EXIT_OK;
 }
 
-/* A batch is not much larger than the number of ends to find, since many elements may be running. */
+/* Having found as many ends as it has counted does not finish a round, because some may be later ones. */
 uint32_t element_rounds_next_batch(struct element_rounds *r, uint32_t positions[PREFETCH_BATCH_MAX])
 {
-	if (r->ended_count >= r->counts.ended)
-		return 0;
-	const uint64_t wanted = 2 * (uint64_t)(r->counts.ended - r->ended_count);
-	const uint64_t size = min_u64(max_u64(wanted, CLIENT_WINDOW), PREFETCH_BATCH_MAX);
 	uint32_t count = 0;
 
+	if (r->ended_before_round >= r->counts.ended || r->next_position >= r->counts.started)
+		return 0;
 	if (r->next_position > r->first_open)
 		repeat_announcement(r);
-	for (; r->next_position < r->counts.started && count < size; r->next_position++)
+	for (; r->next_position < r->counts.started && count < PREFETCH_BATCH_MAX;
+	     r->next_position++)
 		if (!element_rounds_has_ended(r, r->next_position))
 			positions[count++] = r->next_position;
 	r->visit_count += count;

@@ -1,7 +1,7 @@
 /* Finds the elements of an array as they end, for every command that takes their output or files.
  *
- * A round reads the array's counts, and then offers the elements that have started, in batches, until
- * the caller has found as many ended ones:
+ * A round reads the array's counts. If they have more ends than the caller has found, it offers the other
+ * elements that have started, in batches:
  *
  *     while (element_rounds_begin(r) == EXIT_OK && !r->counts.has_ended) {
  *             while ((count = element_rounds_next_batch(r, positions)) > 0)
@@ -40,6 +40,7 @@ struct element_rounds {
 	bool confirms, takes_output;
 	uint32_t taken_count;   /* of so many ended elements, the output has been taken */
 	bool has_missed_output; /* the caller sets it, to have such output kept */
+	bool has_unfound_ends;  /* among the taken ones, as of elements that started out of turn */
 	uint32_t handled_count; /* so many ended elements have been confirmed, or cannot be */
 };
 

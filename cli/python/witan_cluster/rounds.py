@@ -20,6 +20,8 @@ BATCH_MAX = 256
 PAUSE_MIN_S, PAUSE_MAX_S = 0.05, 0.4
 ANNOUNCEMENT_INTERVAL_S = 2.0  # during a long round
 LEAVE_TIMEOUT_S = 1.0
+# Between complete listings: this many times the duration of the last, and at least a second.
+LISTING_SPACING, LISTING_PAUSE_MIN_S = 10, 1.0
 
 
 @dataclass(frozen=True)
@@ -63,6 +65,9 @@ class Rounds:
         self._pause_s = PAUSE_MIN_S
         self._found: set[int] = set()  # the indexes of the ended elements
         self._unlisted_count = 0  # ended elements that had left the history before they were found
+        self._has_found_all = True  # of the ends that this round has counted
+        self._has_missed_output = False
+        self._complete_listing_at = 0.0
 
     def __enter__(self) -> Rounds:
         self._position[f"{self._kind}_taken"] = 0
@@ -108,20 +113,30 @@ class Rounds:
         return not self.has_ended
 
     def find_ended(self) -> list[Element]:
-        """The elements that have ended since the last round. After a retry, earlier ones can repeat."""
+        """The elements that have ended since the last round. After a retry, earlier ones can repeat.
+
+        A listing that stops once it has enough can miss an old element, because it includes ends that are too recent
+        to have been counted. So now and then, it goes on to the end.
+        """
         wanted = count_ended(self.status) - self._unlisted_count - len(self._found)
+        self._has_found_all = True
         if wanted <= 0:
             return []
-        limit = min(max(2 * wanted, PAGE_MIN), PAGE_MAX)
+        self._pause_s = PAUSE_MIN_S
+        started_at = time.monotonic()
+        may_stop = started_at < self._complete_listing_at
+        limit = min(max(2 * wanted, PAGE_MIN), PAGE_MAX) if may_stop else PAGE_MAX
         ended = []
         for count, element in enumerate(list_elements(self.transport, self.id, limit, state=ENDED_STATES), 1):
             if element.index not in self._found:
                 self._found.add(element.index)
                 ended.append(element)
-            if len(ended) >= wanted and count % limit == 0:
-                break
-        self._unlisted_count += max(0, wanted - len(ended))
-        self._pause_s = PAUSE_MIN_S
+            if may_stop and len(ended) >= wanted and count % limit == 0:
+                self._has_found_all = False
+                return ended
+        self._unlisted_count = max(0, count_ended(self.status) - len(self._found))
+        duration_s = time.monotonic() - started_at
+        self._complete_listing_at = started_at + max(LISTING_SPACING * duration_s, LISTING_PAUSE_MIN_S)
         return ended
 
     def find_again(self, elements: list[Element]) -> None:
@@ -139,10 +154,12 @@ class Rounds:
     def mark_taken(self) -> None:
         """Every element that this round has counted is taken, or cannot be."""
         self._position[f"{self._kind}_taken"] = count_ended(self.status)
+        if self._kind == "output":
+            self._position["output_missed"] = self._has_missed_output or not self._has_found_all
 
     def mark_output_missed(self) -> None:
-        """The cluster then keeps it, because its worker may return."""
-        self._position["output_missed"] = True
+        """Call before mark_taken(). The cluster then keeps it, because its worker may return."""
+        self._has_missed_output = True
 
     def pause(self) -> None:
         """It gets longer while no element ends."""

@@ -111,7 +111,7 @@ static API_SCHEMA(position_schema, "ReaderPosition", NULL,
 			"The array waits while the others have much",
 			.max = TAKEN_MAX),
 		  FIELD("output_missed", BOOL,
-			"Some of that output could not be read, so no more becomes cache"));
+			"Some of that output has not been read, so none of it becomes cache yet"));
 
 static API_SCHEMA(progress_schema, "ReaderProgress", NULL,
 		  FIELD("job", OBJECT, "The array", .schema = &job_schema, .required = true),

@@ -33,6 +33,7 @@ struct array_reader {
 	uint64_t heard_us;
 	uint32_t counted_ends;
 	uint64_t total_cost, taken_cost;
+	uint64_t taken_us;         /* the stamp of the last end that `taken_cost` covers */
 	uint64_t announced_cost;   /* the workers know that so much has been taken */
 	struct reader_mark *marks; /* of the ends that have not been taken */
 	uint32_t mark_count, mark_capacity;
@@ -140,21 +141,20 @@ static void count_new_ends(const struct director *d, const struct array_state *a
 		add_mark(reader, ended_us);
 }
 
-/* Returns the stamp of the last end that they cover, or 0 if there are none. */
-static uint64_t drop_taken_marks(struct array_reader *reader, uint32_t taken_count)
+static void drop_taken_marks(struct array_reader *reader, uint32_t taken_count)
 {
 	uint32_t passed = 0;
 
 	while (passed < reader->mark_count && reader->marks[passed].end_count <= taken_count)
 		passed++;
 	if (passed == 0)
-		return 0;
+		return;
 	const struct reader_mark last = reader->marks[passed - 1];
 
 	reader->taken_cost = last.total_cost;
+	reader->taken_us = last.ended_us;
 	reader->mark_count -= passed;
 	memmove(reader->marks, reader->marks + passed, reader->mark_count * sizeof(*reader->marks));
-	return last.ended_us;
 }
 
 /* --- Readers --- */
@@ -217,12 +217,13 @@ void array_readers_note_position(struct director *d, struct array_state *array,
 	}
 	array->has_output_reader = true;
 	reader->heard_us = d->now_us;
-	const uint64_t taken_us = drop_taken_marks(reader, taken_count);
-
+	drop_taken_marks(reader, taken_count);
 	/* A stamp from before a rewind would cover elements that have yet to end. */
-	if (taken_us == 0 || has_missed || taken_us > txn_last_stamp(d))
+	if (reader->taken_us > txn_last_stamp(d))
+		reader->taken_us = 0;
+	if (reader->taken_us == 0 || has_missed)
 		return;
-	array->taken_us = taken_us;
+	array->taken_us = reader->taken_us;
 	if (reader->taken_cost - reader->announced_cost >= COST_LIMIT / 2)
 		announce_taken(d, array, reader);
 }

@@ -10,8 +10,8 @@
 
 extern const struct director_module array_readers_module;
 
-/* The client has taken the output of so many ended elements. It may then be silent for an hour. If it
- * has missed some, as of a worker that is down, that and all later output stays needed. */
+/* The client has taken the output of so many ended elements. It may then be silent for an hour. While it
+ * says that it has missed some, as of a worker that is down, no more output becomes cache. */
 void array_readers_note_position(struct director *d, struct array_state *array,
 				 uint32_t taken_count, bool has_missed);
 /* The client has left. */
