@@ -159,7 +159,7 @@ static const struct command_option backup_options[] = {
 };
 
 static const struct command_option restore_options[] = {
-	{.name = "--check", .help = "Only verify the file and the key"},
+	{.name = "--check", .help = "Only verify the file and the key, and name what it lacks"},
 	{.name = "--credentials",
 	 .value = "FILE",
 	 .kind = VALUE_FILE,
@@ -190,7 +190,9 @@ static const struct command subcommands[] = {
 		.description = "Needs a director, and in secure mode an admin. The file is "
 			       "encrypted and has every change acknowledged before the command "
 			       "began. Keep a copy of the keyring too, or in secure mode of a "
-			       "scheduler's credentials file: a restore needs it.",
+			       "scheduler's credentials file: a restore needs it.\nIf a needed "
+			       "file is missing, everything else goes to FILE.incomplete-CODE, and "
+			       "the exit code is 1.",
 		.arguments = {{.name = "FILE",
 			       .help = "Replaced only once the backup is complete",
 			       .kind = VALUE_FILE}},

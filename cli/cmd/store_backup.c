@@ -15,7 +15,6 @@
 #include "cli/base/retry.h"
 #include "cli/client/arguments.h"
 #include "cli/store_copy/backup_files.h"
-#include "cli/store_copy/lost_files.h"
 #include "core/base/must.h"
 #include "core/os/fd.h"
 #include "sched/api/backup.h"
@@ -114,44 +113,26 @@ static int keep_incomplete_backup(const struct download *d, const char *temp)
 	char path[PATH_MAX + sizeof(".incomplete-01234567")];
 
 	snprintf(path, sizeof(path), "%s.incomplete-%08" PRIx32, d->path,
-		 (uint32_t)d->left_out.unavailable_sum);
+		 (uint32_t)d->left_out.missing_sum);
 	const int code = rename_durably(temp, path);
 
 	if (code != EXIT_OK)
 		return code;
 	return fail(EXIT_ERROR,
-		    "no running scheduler has intact files for %s; %s was not written, but %s has "
-		    "everything else. Start any scheduler that is down, or run `witan node remove` "
-		    "for one that will not return, and repeat this command",
-		    holder_list_text(&d->left_out.unavailable).s, d->path, path);
-}
-
-static void warn_of_losses(const struct download *d, const struct kept_backup *kept)
-{
-	fail(EXIT_OK,
-	     "warning: the backup lacks files that no scheduler has any more, for %s; %s.lost "
-	     "lists them. To give them up, cancel or archive those jobs, run `witan job "
-	     "delete-results` for those results, and put those services and calendar entries again",
-	     holder_list_text(&d->left_out.lost).s, d->path);
-	if (kept->path[0])
-		fail(EXIT_OK, "the previous backup may have them, and stays as %s", kept->path);
+		    "%s was not written, because %" PRIu32 " needed file(s) are missing. %s has "
+		    "everything else and can be restored; `witan store restore --check` names all "
+		    "that it lacks",
+		    d->path, d->left_out.missing_count, path);
 }
 
 static int keep_backup(const struct download *d, const char *temp)
 {
-	struct kept_backup kept;
-
-	if (d->left_out.unavailable.count > 0)
+	if (d->left_out.missing_count > 0)
 		return keep_incomplete_backup(d, temp);
-	if (!lost_files_keep_earlier(d->left_out.lost_files, d->path, &kept))
-		return fail_write(kept.path);
 	const int code = rename_durably(temp, d->path);
 
 	if (code != EXIT_OK)
 		return code;
-	if (!lost_files_write_list(d->left_out.lost_files, d->path))
-		return fail(EXIT_ERROR, "wrote %s, but cannot write %s.lost: %s", d->path, d->path,
-			    strerror(errno));
 	printf("wrote %s (%" PRIu64 " bytes); restoring it needs this cluster's keyring, or in "
 	       "secure mode a scheduler's credentials\n",
 	       d->path, d->next.offset);
@@ -162,8 +143,6 @@ static int keep_backup(const struct download *d, const char *temp)
 		printf("it leaves out any results that only a worker has, which the director's "
 		       "release does not list; `witan store restore --check %s` names them\n",
 		       d->path);
-	if (d->left_out.lost.count > 0)
-		warn_of_losses(d, &kept);
 	return EXIT_OK;
 }
 
@@ -191,14 +170,12 @@ int store_backup_run(struct command_context *ctx)
 	must(d.file);
 	d.next.with_files = d.next.lists_all = !option_is_set(ctx->line, "--without-files");
 	buffer_init(&d.file_list, SIZE_MAX / 2);
-	d.left_out.lost_files = kv_open(SIZE_MAX / 2);
 	code = download(&d);
 	buffer_fini(&d.file_list);
 	if (fclose(d.file) != 0 && code == EXIT_OK)
 		code = fail_write(d.path);
 	if (code == EXIT_OK)
 		code = keep_backup(&d, temp);
-	kv_close(d.left_out.lost_files);
 	if (code != EXIT_OK)
 		unlink(temp);
 	return code;

@@ -18,6 +18,7 @@
 #include "cli/setup/install.h"
 #include "cli/setup/key_files.h"
 #include "cli/store_copy/backup_files.h"
+#include "cli/store_copy/backup_gaps.h"
 #include "cli/store_copy/database_copy.h"
 #include "cli/store_copy/embedded_copy.h"
 #include "core/base/text.h"
@@ -94,7 +95,7 @@ static void describe_backup(const struct restore *r, const struct backup_files *
 	if (origin->has_files)
 		printf("it includes %" PRIu64 " file(s), %" PRIu64 " bytes\n", files->count,
 		       files->bytes);
-	backup_files_print_missing(files, r->backup.map);
+	backup_gaps_print(files, r->backup.map);
 	fflush(stdout);
 }
 

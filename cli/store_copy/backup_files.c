@@ -11,15 +11,12 @@
 #include "cli/base/fail.h"
 #include "cli/base/retry.h"
 #include "cli/client/arguments.h"
-#include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "core/os/fd.h"
 #include "sched/api/backup_appender.h"
-#include "sched/job/records/codec.h"
-#include "sched/job/records/result_copy.h"
-#include "sched/job/records/result_sources.h"
 
 #define DAMAGED_TRIES_MAX 3u
+#define GAPS_PRINTED_MAX  100u
 /* A scheduler deletes such a file when it starts. */
 #define PARTIAL_PATH BLOB_DIRECTORY "/partial-restore"
 
@@ -31,7 +28,8 @@ struct file_download {
 	const char *path;
 	struct backup_appender *appender;
 	struct buffer records;
-	struct kv *unavailable; /* by the text of a blob's id */
+	struct kv *missing; /* by the text of a blob's id */
+	uint32_t gap_count; /* of the lines that name one of those */
 };
 
 enum blob_result { BLOB_COPIED, BLOB_IS_MISSING, BLOB_IS_DAMAGED };
@@ -69,10 +67,8 @@ static int read_chunk(const struct file_download *d, struct bytes *out)
 		if (code == EXIT_OK)
 			return out->len > 0 ? EXIT_OK : fail_bad_response();
 		const bool has_failed = may_pass ? retry_is_over(&retry) : is_second_try;
-		const bool is_missing = code == blob_state_error(BLOB_MISSING).code;
-		const bool is_spare = d->appender->line.place == BACKUP_SPARE;
 
-		if (has_failed && (is_missing || (is_spare && backup_read_is_refused(code)))) {
+		if (has_failed && backup_appender_is_missing(d->appender, code)) {
 			*out = (struct bytes){0};
 			return EXIT_OK;
 		}
@@ -135,22 +131,20 @@ static int add_blob(struct file_download *d)
 static void note_left_out(struct file_download *d, struct left_out_files *left_out)
 {
 	const struct backup_line *line = &d->appender->line;
-	const struct blob_text name = blob_id_text(&line->id);
 
-	if (line->is_lost) {
-		holder_list_add(&left_out->lost, line->needed_by);
-		must_ok(kv_put(left_out->lost_files, bytes_str(name.s), line->needed_by));
-		return;
-	}
 	if (line->place != BACKUP_PINNED) {
 		holder_list_add(&left_out->unstored, line->needed_by);
 		return;
 	}
-	holder_list_add(&left_out->unavailable, line->needed_by);
-	if (kv_get(d->unavailable, bytes_str(name.s), &(struct bytes){0}) == OK)
+	const struct blob_text name = blob_id_text(&line->id);
+
+	if (d->gap_count++ < GAPS_PRINTED_MAX)
+		fail(EXIT_ERROR, "%s", backup_gap_text(line).s);
+	if (kv_get(d->missing, bytes_str(name.s), &(struct bytes){0}) == OK)
 		return;
-	must_ok(kv_put(d->unavailable, bytes_str(name.s), BYTES("")));
-	left_out->unavailable_sum += get_u64(line->id.hash);
+	must_ok(kv_put(d->missing, bytes_str(name.s), BYTES("")));
+	left_out->missing_count++;
+	left_out->missing_sum += get_u64(line->id.hash);
 }
 
 static int add_all_blobs(struct file_download *d, struct left_out_files *left_out)
@@ -185,12 +179,12 @@ int backup_files_append(struct client *c, struct bytes list, const uint8_t key[B
 				  .path = path,
 				  .appender = backup_appender_open(list, key),
 				  .records = BUFFER_INIT(FRAME_MAX),
-				  .unavailable = kv_open(SIZE_MAX / 2)};
+				  .missing = kv_open(SIZE_MAX / 2)};
 	const int code = add_all_blobs(&d, left_out);
 
 	backup_appender_close(d.appender);
 	buffer_fini(&d.records);
-	kv_close(d.unavailable);
+	kv_close(d.missing);
 	return code;
 }
 
@@ -302,8 +296,7 @@ static bool find_blob(const struct backup_files *files, const struct blob_id *id
 	return kv_get(files->included, bytes_str(blob_id_text(id).s), root) == OK;
 }
 
-/* With its parts. */
-static bool is_included(const struct backup_files *files, const struct blob_id *id)
+bool backup_files_include(const struct backup_files *files, const struct blob_id *id)
 {
 	struct blob_parts parts = {0};
 	struct bytes root, unused;
@@ -319,91 +312,6 @@ static bool is_included(const struct backup_files *files, const struct blob_id *
 			return false;
 	}
 	return true;
-}
-
-/* Only a running cluster can tell whether their term has ended. */
-static bool has_unfetched_results(const struct kv *map, const struct job *job)
-{
-	const struct job_results *results = &job->results;
-	struct job array;
-
-	if (!job_state_is_ended(job->state) || job_is_array(job) || results->was_read ||
-	    results->confirmed_us > 0 || results->deleted_us > 0)
-		return false;
-	if (results->bytes == 0 && !result_sources_have_stand_in(job))
-		return false;
-	if (!job_is_element(job) || !job_record_read(map, job->array_id, &array))
-		return true;
-	return job->ended_us > max_u64(array.results.confirmed_us, array.results.deleted_us);
-}
-
-/* No download confirms them, and no scheduler has a copy. */
-static bool has_unpacked_results(const struct kv *map, const struct job *job)
-{
-	struct job array;
-
-	if (unpacked_files_count(&job->results.unpacked) == 0 || job->results.deleted_us > 0)
-		return false;
-	if (!job_is_element(job) || !job_record_read(map, job->array_id, &array))
-		return true;
-	return !job_state_is_ended(job->state) || job->ended_us > array.results.deleted_us;
-}
-
-static bool includes_results(const struct backup_files *files, const struct kv *map,
-			     const struct job *job)
-{
-	struct result_source sources[STEPS_MAX];
-	struct result_copy copy;
-
-	for (uint32_t i = result_sources_list(job, sources); i-- > 0;)
-		if (!result_copy_find(map, sources[i].attempt, &copy) ||
-		    !is_included(files, &copy.blob))
-			return false;
-	return true;
-}
-
-static void print_unstored(const struct backup_files *files, const struct kv *map)
-{
-	struct bytes key = state_key_prefix(STATE_JOB), record, name;
-	struct holder_list results = {0}, checkpoints = {0};
-	struct job job;
-
-	while (kv_next(map, key, &key, &record) == OK && state_key_kind(key, &name) == STATE_JOB) {
-		if (job_decode(record, &job) != OK)
-			continue;
-		if (has_unpacked_results(map, &job) ||
-		    (has_unfetched_results(map, &job) && !includes_results(files, map, &job)))
-			holder_list_add(&results, bytes_str(references_holder_text(key).s));
-		if (id_is_none(checkpoint_holder(&job)))
-			continue;
-		if (!checkpoint_is_relayed(&job.checkpoint) ||
-		    !is_included(files, &job.checkpoint.blob))
-			holder_list_add(&checkpoints, bytes_str(references_holder_text(key).s));
-	}
-	if (results.count > 0)
-		printf("it leaves out the unfetched results of %s\n", holder_list_text(&results).s);
-	if (checkpoints.count > 0)
-		printf("it leaves out the latest checkpoint of %s\n",
-		       holder_list_text(&checkpoints).s);
-}
-
-void backup_files_print_missing(const struct backup_files *files, const struct kv *map)
-{
-	struct bytes key = {0}, record;
-
-	while (kv_next(map, key, &key, &record) == OK) {
-		const struct record_references references = references_in_record(key, record);
-		bool is_complete = true;
-
-		for (uint32_t i = 0; i < REFERENCE_COUNT; i++)
-			if (reference_is_pinned(&references.items[i]) &&
-			    !is_included(files, &references.items[i].id))
-				is_complete = false;
-		if (!is_complete)
-			printf("it lacks files that are needed for %s\n",
-			       references_holder_text(key).s);
-	}
-	print_unstored(files, map);
 }
 
 int backup_files_finish(struct backup_files *files)

@@ -10,14 +10,13 @@
 #include "sched/state/backup_file.h"
 
 struct left_out_files {
-	struct holder_list unavailable; /* a scheduler may still have them */
-	uint64_t unavailable_sum;       /* identifies that set of files */
-	struct holder_list lost;        /* the schedulers had to keep them, and none has */
-	struct kv *lost_files;          /* as in lost_files.h; the caller opens it */
-	struct holder_list unstored;    /* they are on workers, or were evicted */
+	uint32_t missing_count; /* of the pinned files; a backup that lacks one is incomplete */
+	uint64_t missing_sum;   /* identifies that set of files */
+	struct holder_list unstored; /* they are on workers, or were evicted */
 };
 
-/* Download, verify and append the blobs in `list` (see backup_response), and their parts. */
+/* Download, verify and append the blobs in `list` (see backup_response), and their parts. Prints
+ * what needs the missing ones, and what to do. */
 int backup_files_append(struct client *c, struct bytes list, const uint8_t key[BACKUP_KEY_LEN],
 			FILE *file, const char *path, struct left_out_files *left_out);
 
@@ -37,7 +36,7 @@ struct backup_files {
 void backup_files_init(struct backup_files *files, const char *data_dir);
 /* For backup_reader.take_file_record. */
 bool backup_files_take_record(void *context, struct bytes record);
-/* After the last record: print each job, service and calendar entry in `map` that lacks a file. */
-void backup_files_print_missing(const struct backup_files *files, const struct kv *map);
+/* After the last record: whether the backup has the blob, with its parts. */
+bool backup_files_include(const struct backup_files *files, const struct blob_id *id);
 /* Releases `files`. Fails if a write has failed. */
 int backup_files_finish(struct backup_files *files);

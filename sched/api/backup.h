@@ -14,6 +14,8 @@ struct backup_request {
 	uint64_t offset; /* bytes received so far */
 	bool with_files;
 	bool lists_all; /* also the files that are not BACKUP_PINNED */
+	/* With `lists_all`: the first request fails as a conflict if a line of the list has a remedy. */
+	bool refuses_gaps;
 };
 
 struct backup_response {
@@ -44,11 +46,19 @@ enum backup_place {
 
 struct backup_line {
 	enum backup_place place;
-	bool is_lost; /* of a spare, with `!` for `?`: the schedulers had to keep it, and have not */
 	struct blob_id id;
 	struct bytes needed_by; /* borrowed */
+	/* Borrowed, and follows a tab. Only a pinned file that the director knows to be missing has one. */
+	struct bytes remedy;
 };
 
 void backup_line_append(const struct backup_line *line, struct buffer *list);
 /* Take the first line off `list`. */
 MUST_USE enum err backup_line_next(struct bytes *list, struct backup_line *out);
+
+struct backup_gap_text {
+	char s[384];
+};
+
+/* For users: what needs the pinned file that a backup lacks, and what to do. */
+struct backup_gap_text backup_gap_text(const struct backup_line *line);

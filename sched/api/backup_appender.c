@@ -20,11 +20,6 @@ uint32_t backup_read_patience_ms(const struct blob_id *id)
 	return (uint32_t)min_u64(PATIENCE_MS + id->size / PATIENCE_BYTES_PER_MS, INT32_MAX);
 }
 
-bool backup_read_is_refused(int code)
-{
-	return code == blob_state_error(BLOB_MISSING).code || code == EXIT_ERROR;
-}
-
 struct backup_appender *backup_appender_open(struct bytes list, const uint8_t key[BACKUP_KEY_LEN])
 {
 	struct backup_appender *a = aligned_alloc(alignof(struct backup_appender), sizeof(*a));
@@ -157,6 +152,14 @@ enum err backup_appender_take(struct backup_appender *a, struct bytes chunk, str
 	request->was_damaged = false;
 	request->offset += chunk.len;
 	return request->offset < request->id.size ? OK : finish_blob(a);
+}
+
+bool backup_appender_is_missing(const struct backup_appender *a, int code)
+{
+	/* A director that has no room refuses without looking for the blob. */
+	if (code == EXIT_ERROR && (a->line.place == BACKUP_SPARE || a->line.remedy.len > 0))
+		return true;
+	return code == blob_state_error(BLOB_MISSING).code;
 }
 
 void backup_appender_repeat_blob(struct backup_appender *a)

@@ -11,9 +11,6 @@
 /* How long to repeat a request: for an election, and for a director that has to fetch the blob. */
 uint32_t backup_read_patience_ms(const struct blob_id *id);
 
-/* Whether a request's code says that the director cannot supply the blob. Others are about the cluster. */
-bool backup_read_is_refused(int code);
-
 struct backup_appender {
 	struct blob_hash hash;
 	struct blob_request request;
@@ -47,6 +44,8 @@ enum append_step backup_appender_next(struct backup_appender *a);
  * blob that does not match its hash, and with ERR_MALFORMED. */
 MUST_USE enum err backup_appender_take(struct backup_appender *a, struct bytes chunk,
 				       struct buffer *out);
+/* Whether a request that fails with `code` leaves the blob out. Other failures stop the backup. */
+bool backup_appender_is_missing(const struct backup_appender *a, int code);
 /* For these two, the caller discards what it has written since `request.offset` was 0. */
 /* Read the blob again, and tell the schedulers that it was damaged. */
 void backup_appender_repeat_blob(struct backup_appender *a);

@@ -90,29 +90,20 @@ void backup_write_header(struct backup_cipher *cipher, const struct backup_origi
 	backup_write_record(cipher, buffer_bytes(&plain), out);
 }
 
-struct row_writer {
-	struct pack pack;
-	const struct backup_cipher *cipher;
-};
-
 static void pack_row(void *context, struct bytes key, struct bytes value)
 {
-	struct row_writer *w = context;
-
-	pack_bin(&w->pack, key);
-	pack_bin(&w->pack, value);
-	if (w->cipher->visit_row)
-		w->cipher->visit_row(w->cipher->context, key, value);
+	pack_bin(context, key);
+	pack_bin(context, value);
 }
 
 void backup_write_rows(struct backup_cipher *cipher, struct kv *rows, struct buffer *out)
 {
-	struct row_writer w = {.cipher = cipher};
 	AUTO_BUFFER plain = BUFFER_INIT(PLAIN_MAX);
+	struct pack p;
 
-	pack_init(&w.pack, &plain);
-	while (plain.len < BACKUP_CHUNK_BYTES && kv_pop_page(rows, pack_row, &w))
-		must(pack_err(&w.pack) == OK);
+	pack_init(&p, &plain);
+	while (plain.len < BACKUP_CHUNK_BYTES && kv_pop_page(rows, pack_row, &p))
+		must(pack_err(&p) == OK);
 	if (plain.len > 0)
 		backup_write_record(cipher, buffer_bytes(&plain), out);
 }

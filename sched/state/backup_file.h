@@ -35,9 +35,6 @@ struct backup_origin {
 struct backup_cipher {
 	const uint8_t *store_key;        /* 32 bytes, borrowed */
 	uint8_t nonce[BACKUP_NONCE_LEN]; /* of the previous record; zeros at first */
-	/* Optional: sees each row that is written. */
-	void (*visit_row)(void *context, struct bytes key, struct bytes value);
-	void *context;
 };
 
 /* These functions append to `out`. What one call appends fits in a frame. */

@@ -1,5 +1,5 @@
 /* Streams a backup: the rows as the director sends them, and then the files. What has been sent cannot
- * be taken back, so a file that is lost or damaged breaks off the transfer. */
+ * be taken back, so a file that only now turns out to be missing or damaged breaks off the transfer. */
 #include "net/http/api/operations.h"
 #include "net/http/api/value.h"
 #include "sched/api/backup_appender.h"
@@ -30,8 +30,7 @@ static void fail_for_file(struct api_call *call)
 {
 	const struct backup_download *download = call->state;
 
-	api_fail(call, 409, NULL, "no running scheduler has an intact file for %.*s",
-		 BYTES_ARG(download->appender->line.needed_by));
+	api_fail(call, 409, NULL, "%s", backup_gap_text(&download->appender->line).s);
 }
 
 static void on_damage_reported(struct api_call *call, struct bytes body)
@@ -79,19 +78,16 @@ static bool on_file_failure(struct api_call *call, const struct rpc_response *re
 	struct backup_download *download = call->state;
 	struct backup_appender *appender = download->appender;
 
-	if (!backup_read_is_refused(response->code))
+	if (!backup_appender_is_missing(appender, response->code))
 		return false;
-	if (appender->line.place == BACKUP_SPARE && appender->request.offset == 0) {
-		backup_appender_skip_blob(appender);
-	} else if (response->code != blob_state_error(BLOB_MISSING).code) {
-		return false;
-	} else if (download->was_missing) {
+	if (download->was_missing && appender->request.offset > 0) {
 		fail_for_file(call);
 		return true;
-	} else {
-		/* A director that has just found its own copy missing asks the others next. */
-		download->was_missing = true;
 	}
+	/* A director that has just found its own copy missing asks the others next. */
+	if (download->was_missing)
+		backup_appender_skip_blob(appender);
+	download->was_missing = !download->was_missing;
 	exchange_after(call->x, 0, continue_files);
 	return true;
 }
@@ -109,10 +105,12 @@ static void finish_files(struct api_call *call)
 static void continue_files(struct exchange *x)
 {
 	struct api_call *call = x->state;
-	struct backup_appender *appender = ((struct backup_download *)call->state)->appender;
+	const struct backup_download *download = call->state;
+	struct backup_appender *appender = download->appender;
 	enum append_step step = backup_appender_next(appender);
 
-	while (step == APPEND_LEFT_OUT && appender->line.place != BACKUP_PINNED)
+	while (step == APPEND_LEFT_OUT &&
+	       (!download->next.refuses_gaps || appender->line.place != BACKUP_PINNED))
 		step = backup_appender_next(appender);
 	switch (step) {
 	case APPEND_READ:
@@ -145,6 +143,15 @@ static bool is_valid_chunk(const struct backup_request *request,
 	if (chunk->is_last && request->with_files && chunk->file_key.len != BACKUP_KEY_LEN)
 		return false;
 	return chunk->data.len + chunk->files.len > 0;
+}
+
+static bool on_refusal(struct api_call *call, const struct rpc_response *response)
+{
+	if (response->kind != RPC_ERROR_CONFLICT)
+		return false;
+	api_fail(call, 409, NULL, "%.*s. Add warnings=true to get a backup of everything else",
+		 BYTES_ARG(response->error));
+	return true;
 }
 
 static void on_chunk(struct api_call *call, struct bytes body)
@@ -193,20 +200,30 @@ static void start_backup(struct api_call *call)
 
 	download->next.with_files = !value_bool(call->input, "without_files");
 	download->next.lists_all = download->next.with_files;
+	download->next.refuses_gaps =
+		download->next.with_files && !value_bool(call->input, "warnings");
+	call->failed = on_refusal;
 	buffer_init(&download->file_list, FILE_LIST_MAX);
 	request_chunk(call->x);
 }
 
-static API_SCHEMA(backup_query_schema, NULL, NULL,
-		  FIELD("without_files", BOOL,
-			"Leave out the stored files. Jobs and services that need them cannot run "
-			"after a restore"));
+static API_SCHEMA(
+	backup_query_schema, NULL, NULL,
+	FIELD("without_files", BOOL,
+	      "Leave out the stored files. Jobs and services that need them cannot run "
+	      "after a restore"),
+	FIELD("warnings", BOOL,
+	      "If a needed file is missing, do not fail, but leave it out. `witan store "
+	      "restore --check` names what the backup lacks. Keep the earlier backup, which "
+	      "may have the last copy"));
 
 const struct api_operation api_store_backup = {
 	.id = "getBackup",
 	.summary = "Download an encrypted backup of the cluster state and the schedulers' files",
-	.description = "The transfer fails if the director changes meanwhile, or if a needed file "
-		       "is lost or damaged. `witan store backup` names such a file.",
+	.description =
+		"Fails with 409 if a file that the schedulers have to keep is known to be "
+		"missing. The transfer breaks off if it is the first to find a file missing or "
+		"damaged, or if the director changes meanwhile.",
 	.handler = start_backup,
 	.rpc = RPC_BACKUP,
 	.query = &backup_query_schema,

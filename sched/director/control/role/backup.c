@@ -1,9 +1,12 @@
 /* Backups in progress. */
 #include "sched/director/control/role/backup.h"
 
+#include <inttypes.h>
+#include <stdio.h>
 #include <sys/param.h>
 
 #include "core/base/bytes_ops.h"
+#include "core/machine/respond.h"
 #include "core/proto/credentials.h"
 #include "core/proto/rpc.h"
 #include "sched/api/file_references.h"
@@ -18,12 +21,14 @@
 
 #define IDLE_US             (BACKUP_IDLE_MS * UINT64_C(1000))
 #define FREE_STEPS_PER_TURN 1024u
+#define LIST_PAGES_PER_TURN 256u
 
 enum backup_phase {
 	BACKUP_UNUSED,
 	BACKUP_FENCING,
+	BACKUP_LISTING, /* the files, over several turns */
 	BACKUP_SENDING,
-	BACKUP_FREEING, /* `rows` is freed over several turns */
+	BACKUP_FREEING, /* the rows are freed over several turns */
 };
 
 struct backup_session {
@@ -33,11 +38,14 @@ struct backup_session {
 	struct reply_target reply;      /* of its latest request */
 	uint64_t fence_token;           /* 0 until the fence starts */
 	uint64_t expires_us;
-	struct kv *rows; /* not sent yet */
+	struct kv *rows;     /* not sent yet */
+	struct kv *unlisted; /* the rows whose files are not listed yet */
 	struct backup_cipher cipher;
 	bool needs_files;
 	struct buffer files; /* see backup_response */
 	size_t files_sent;
+	uint32_t gap_count; /* of the lines in `files` that have a remedy */
+	struct backup_gap_text first_gap;
 };
 
 struct backup_state {
@@ -45,11 +53,20 @@ struct backup_state {
 	uint64_t started_count;
 };
 
+/* Returns true once all are freed. */
+static bool free_rows(struct backup_session *session, size_t steps)
+{
+	if (session->unlisted && !kv_close_incremental(session->unlisted, steps))
+		return false;
+	session->unlisted = NULL;
+	return kv_close_incremental(session->rows, steps);
+}
+
 static void backup_fini(struct director *d)
 {
 	for (uint32_t i = 0; i < BACKUPS_MAX; i++) {
 		if (d->backup->sessions[i].phase != BACKUP_UNUSED)
-			kv_close_incremental(d->backup->sessions[i].rows, SIZE_MAX);
+			free_rows(&d->backup->sessions[i], SIZE_MAX);
 		buffer_fini(&d->backup->sessions[i].files);
 	}
 }
@@ -84,16 +101,16 @@ bool backup_begin(struct director *d, const struct backup_request *request,
 			.phase = BACKUP_FENCING,
 			.expected = {.session = first_id + ++d->backup->started_count,
 				     .with_files = request->with_files,
-				     .lists_all = request->lists_all},
+				     .lists_all = request->lists_all,
+				     .refuses_gaps = request->refuses_gaps},
 			.reply = *reply,
 			.expires_us = d->now_us + IDLE_US,
 			.rows = kv_snapshot(d->map),
+			.unlisted = kv_snapshot(d->map),
 			.cipher.store_key = d->config.credentials ? credentials_stable_secret(
 									    d->config.credentials)
 								  : d->config.store_key,
 		};
-		d->backup->sessions[i].cipher.visit_row = list_files;
-		d->backup->sessions[i].cipher.context = &d->backup->sessions[i];
 		buffer_init(&d->backup->sessions[i].files, SIZE_MAX / 2);
 		/* Later backups have to know of a scheduler that is down, also under a new director. */
 		if (request->with_files)
@@ -147,6 +164,55 @@ static void send_chunk(struct director *d, struct backup_session *session)
 	session->expires_us = d->now_us + IDLE_US;
 }
 
+static void count_gaps(struct backup_session *session, struct bytes lines)
+{
+	struct backup_line line;
+
+	while (lines.len > 0) {
+		if (backup_line_next(&lines, &line) != OK || line.remedy.len == 0)
+			continue;
+		if (session->gap_count++ == 0)
+			session->first_gap = backup_gap_text(&line);
+	}
+}
+
+static void refuse_for_gaps(struct director *d, struct backup_session *session)
+{
+	const struct reply_target *reply = &session->reply;
+	char reason[RPC_ERROR_MAX];
+
+	if (session->gap_count == 1)
+		snprintf(reason, sizeof(reason), "%s", session->first_gap.s);
+	else
+		snprintf(reason, sizeof(reason), "%s. `witan store backup` names %" PRIu32 " more",
+			 session->first_gap.s, session->gap_count - 1);
+	/* Not reply_conflict(), which would wait for another fence. */
+	outbox_respond(d->outbox, &reply->peer, reply->purpose, reply->request_id,
+		       (struct rpc_response){.code = EXIT_ERROR,
+					     .kind = RPC_ERROR_CONFLICT,
+					     .error = bytes_str(reason)});
+	session->phase = BACKUP_FREEING;
+}
+
+/* The list is made before the first response, because the API cannot refuse after that. */
+static void continue_listing(struct director *d, struct backup_session *session)
+{
+	const size_t start = session->files.len;
+
+	for (uint32_t i = 0; i < LIST_PAGES_PER_TURN; i++)
+		if (!kv_pop_page(session->unlisted, list_files, session))
+			break;
+	if (session->files.len > start)
+		count_gaps(session,
+			   bytes_of(session->files.data + start, session->files.len - start));
+	if (kv_count(session->unlisted) > 0)
+		session->phase = BACKUP_LISTING;
+	else if (session->gap_count > 0 && session->expected.refuses_gaps)
+		refuse_for_gaps(d, session);
+	else
+		send_chunk(d, session);
+}
+
 bool backup_continue(struct director *d, const struct backup_request *request,
 		     const struct reply_target *reply)
 {
@@ -166,7 +232,7 @@ bool backup_continue(struct director *d, const struct backup_request *request,
 
 static void abandon(struct backup_session *session, struct outbox *outbox)
 {
-	if (session->phase == BACKUP_FENCING)
+	if (session->phase == BACKUP_FENCING || session->phase == BACKUP_LISTING)
 		reply_error(&session->reply, EXIT_NO_DIRECTOR, ERROR_NO_DIRECTOR, outbox);
 	if (session->phase != BACKUP_UNUSED)
 		session->phase = BACKUP_FREEING;
@@ -187,7 +253,7 @@ void backup_fence_done(struct director *d, uint64_t token, enum err err)
 		if (session->phase != BACKUP_FENCING || session->fence_token != token)
 			continue;
 		if (err == OK)
-			send_chunk(d, session);
+			continue_listing(d, session);
 		else
 			abandon(session, d->outbox);
 	}
@@ -200,7 +266,7 @@ static void backup_stop(struct director *d)
 		abandon(&d->backup->sessions[i], d->outbox);
 }
 
-/* Expire and free sessions. Also runs on a standby. */
+/* Advance, expire and free sessions. Also runs on a standby. */
 static void backup_turn(struct director *d)
 {
 	for (uint32_t i = 0; i < BACKUPS_MAX; i++) {
@@ -208,8 +274,9 @@ static void backup_turn(struct director *d)
 
 		if (session->expires_us <= d->now_us)
 			abandon(session, d->outbox);
-		if (session->phase == BACKUP_FREEING &&
-		    kv_close_incremental(session->rows, FREE_STEPS_PER_TURN)) {
+		if (session->phase == BACKUP_LISTING && outbox_has_space(d->outbox))
+			continue_listing(d, session);
+		if (session->phase == BACKUP_FREEING && free_rows(session, FREE_STEPS_PER_TURN)) {
 			buffer_fini(&session->files);
 			*session = (struct backup_session){.phase = BACKUP_UNUSED};
 		}
@@ -223,7 +290,7 @@ static uint64_t backup_deadline_us(const struct director *d)
 	for (uint32_t i = 0; i < BACKUPS_MAX; i++) {
 		const struct backup_session *session = &d->backup->sessions[i];
 
-		if (session->phase == BACKUP_FREEING)
+		if (session->phase == BACKUP_LISTING || session->phase == BACKUP_FREEING)
 			return d->now_us;
 		if (session->phase != BACKUP_UNUSED && session->expires_us < deadline_us)
 			deadline_us = session->expires_us;

@@ -24,14 +24,15 @@ static void add_line(struct buffer *list, enum backup_place place, const struct 
 		backup_line_append(&line, list);
 }
 
-/* The backup still asks for it, in case a copy has turned up. */
-static void add_lost(struct buffer *list, const struct blob_id *id, const char *needed_by)
+/* --- Files that are missing --- */
+
+struct remedy {
+	char s[NAME_MAX_LEN + 160];
+};
+
+static bool is_missing(const struct director *d, const struct blob_id *id)
 {
-	backup_line_append(&(struct backup_line){.place = BACKUP_SPARE,
-						 .is_lost = true,
-						 .id = *id,
-						 .needed_by = bytes_str(needed_by)},
-			   list);
+	return d->config.is_unavailable && d->config.is_unavailable(d->config.context, id);
 }
 
 static bool is_any_scheduler_down(const struct director *d)
@@ -42,21 +43,114 @@ static bool is_any_scheduler_down(const struct director *d)
 	return scheduler_records_any_down(d);
 }
 
-/* Whether every scheduler has said that it lacks the pinned file, so that waiting would not help. */
-static bool is_lost(const struct director *d, const struct blob_id *id)
+static struct remedy remedy_for_copy(const struct result_copy *copy, const struct job *job)
 {
-	return d->config.is_unavailable && d->config.is_unavailable(d->config.context, id) &&
-	       !is_any_scheduler_down(d);
+	/* An element without result files cannot be asked to delete its output. */
+	const bool is_arrays =
+		job_is_element(job) && job->spec.exec_options.files.download.len == 0;
+	struct remedy remedy;
+
+	snprintf(remedy.s, sizeof(remedy.s),
+		 "%sto give it up, save what is left once the %s has ended, and run `witan job "
+		 "delete-results %s`",
+		 copy->state == COPY_UNREACHABLE ? "start its worker if that is down, or " : "",
+		 is_arrays ? "array" : "job", id_text(is_arrays ? job->array_id : job->id).s);
+	return remedy;
 }
 
-static void add_pinned(const struct director *d, struct buffer *list, const struct blob_id *id,
-		       const char *needed_by)
+static struct remedy remedy_for_job(const struct job *job)
 {
-	if (is_lost(d, id))
-		add_lost(list, id, needed_by);
+	struct remedy remedy;
+
+	if (job_state_is_ended(job->state) && job_is_element(job))
+		snprintf(remedy.s, sizeof(remedy.s),
+			 "to give up a retry, run `witan job archive %s` once the array has ended",
+			 id_text(job->array_id).s);
+	else if (job_state_is_ended(job->state))
+		snprintf(remedy.s, sizeof(remedy.s),
+			 "to give up a retry, run `witan job archive %s`", id_text(job->id).s);
 	else
-		add_line(list, BACKUP_PINNED, id, needed_by);
+		snprintf(remedy.s, sizeof(remedy.s),
+			 "to give the job up before it ends, run `witan job cancel %s`",
+			 id_text(job->id).s);
+	return remedy;
 }
+
+static struct remedy remedy_for_stored_job(enum state_kind kind, struct bytes name)
+{
+	struct remedy remedy;
+
+	snprintf(remedy.s, sizeof(remedy.s), "repeat the `witan %s put %.*s` that uploaded it",
+		 kind == STATE_SERVICE ? "service" : "calendar", BYTES_ARG(name));
+	return remedy;
+}
+
+/* The backup still asks for the file, in case a copy has turned up. */
+static void add_missing(struct buffer *list, const struct blob_id *id, const char *needed_by,
+			const char *remedy)
+{
+	backup_line_append(&(struct backup_line){.place = BACKUP_PINNED,
+						 .id = *id,
+						 .needed_by = bytes_str(needed_by),
+						 .remedy = bytes_str(remedy)},
+			   list);
+}
+
+/* Nobody is advised to give up a file that a scheduler may return with. */
+static const char *unless_scheduler_is_down(const struct director *d, const char *remedy)
+{
+	if (!is_any_scheduler_down(d))
+		return remedy;
+	return "start the scheduler that is down, or run `witan node remove` if it will not return";
+}
+
+static void add_missing_copy(const struct director *d, const struct result_copy *copy,
+			     const char *needed_by, struct buffer *list)
+{
+	const struct job_entry *entry = job_index_find(&d->jobs, copy->attempt.job);
+	struct job job;
+
+	if (!entry || !job_record_read(d->map, entry->id, &job))
+		return;
+	const struct file_need need = file_need(d, entry, file_kind_of_copy(copy->attempt));
+
+	/* The copy's record is released only some time after the remedy was followed. */
+	if (need.verdict == FILE_NEEDED || need.is_pinned)
+		add_missing(list, &copy->blob, needed_by,
+			    unless_scheduler_is_down(d, remedy_for_copy(copy, &job).s));
+}
+
+static void add_missing_of_job(const struct director *d, const struct job *job,
+			       const struct blob_id *id, const char *needed_by, struct buffer *list)
+{
+	const struct job_entry *entry = job_index_find(&d->jobs, job->id);
+
+	/* An element's record pins its checkpoint for some time after its array was archived. */
+	if (job_state_is_ended(job->state) &&
+	    (!entry || !file_is_needed(d, entry, FILE_CHECKPOINT)))
+		return;
+	add_missing(list, id, needed_by, unless_scheduler_is_down(d, remedy_for_job(job).s));
+}
+
+static void add_missing_of_row(const struct director *d, struct bytes key, struct bytes record,
+			       const struct blob_id *id, struct buffer *list)
+{
+	const struct holder_text holder = references_holder_text(key);
+	struct result_copy copy;
+	struct bytes name;
+	struct job job;
+	const enum state_kind kind = state_key_kind(key, &name);
+
+	if (kind == STATE_RESULT_COPY && result_copy_decode(record, &copy) == OK)
+		add_missing_copy(d, &copy, holder.s, list);
+	else if (kind == STATE_JOB && job_decode(record, &job) == OK)
+		add_missing_of_job(d, &job, id, holder.s, list);
+	else
+		add_missing(list, id, holder.s,
+			    unless_scheduler_is_down(d, remedy_for_stored_job(kind, name).s));
+}
+
+/* --- The list --- */
 
 /* Pinned copies have rows of their own. */
 static void add_unpinned_copies(const struct director *d, const struct result_source *sources,
@@ -66,10 +160,14 @@ static void add_unpinned_copies(const struct director *d, const struct result_so
 		struct result_copy copy = {0};
 
 		(void)result_copy_find(d->map, sources[i].attempt, &copy);
-		if (copy.state >= COPY_LOST && copy.blob.size > 0)
-			add_lost(list, &copy.blob, needed_by);
-		else if (copy.state == COPY_UNREACHABLE && result_copy_is_pinned(&copy))
-			add_pinned(d, list, &copy.blob, needed_by);
+		const bool is_lost = copy.state >= COPY_LOST && copy.blob.size > 0;
+		const bool is_unreachable =
+			copy.state == COPY_UNREACHABLE && result_copy_is_pinned(&copy);
+
+		if (is_lost || (is_unreachable && is_missing(d, &copy.blob)))
+			add_missing_copy(d, &copy, needed_by, list);
+		else if (is_unreachable)
+			add_line(list, BACKUP_PINNED, &copy.blob, needed_by);
 		else if (!copy_state_is_stored(copy.state))
 			add_line(list, BACKUP_ON_WORKER, &copy.blob, needed_by);
 		else if (!result_copy_is_pinned(&copy))
@@ -135,8 +233,8 @@ void backup_list_add_row(const struct director *d, struct bytes key, struct byte
 
 		if (!reference_is_pinned(reference))
 			continue;
-		if (lists_all)
-			add_pinned(d, list, &reference->id, references_holder_text(key).s);
+		if (lists_all && is_missing(d, &reference->id))
+			add_missing_of_row(d, key, record, &reference->id, list);
 		else
 			add_line(list, BACKUP_PINNED, &reference->id,
 				 references_holder_text(key).s);

@@ -4,6 +4,8 @@
 #include "sched/api/backup.h"
 #include "sched/state/backup_file.h"
 
+#define LARGE_JOB_COUNT 600u
+
 static const struct backup_request first = {0};
 
 static const struct heard_answer *call(struct world *w, uint32_t uid, struct backup_request request)
@@ -47,6 +49,30 @@ static void backup_holds_the_state_at_its_start(void **state)
 	assert_true(backup_reader_is_complete(&r));
 	assert_int_equal(kv_get(r.map, state_key_bytes(&before), &value), OK);
 	assert_int_equal(kv_get(r.map, state_key_bytes(&after), &value), ERR_NOT_FOUND);
+	backup_reader_fini(&r);
+	world_close(w);
+}
+
+static void listing_over_several_turns_leaves_all_rows_to_send(void **state)
+{
+	struct world *w = world_open(2 * LARGE_JOB_COUNT);
+	struct backup_response chunk;
+	char program[4000] = {0};
+	struct backup_reader r;
+
+	(void)state;
+	memset(program, 'x', sizeof(program) - 1);
+	for (uint32_t i = 0; i < LARGE_JOB_COUNT; i++)
+		(void)submitted_id(w, submit(w, (struct wanted){.program = program}));
+	backup_reader_init(&r, world_store_key);
+	const struct heard_answer *a = call(w, 0, first);
+
+	for (uint32_t turns = 0; !a->came && turns < LARGE_JOB_COUNT; turns++)
+		world_pass(w, 1);
+	assert_int_equal(a->code, EXIT_OK);
+	assert_int_equal(backup_response_decode(bytes_of(a->body, a->len), &chunk), OK);
+	assert_int_equal(backup_read(&r, chunk.data), OK);
+	assert_true(r.rows_left >= LARGE_JOB_COUNT);
 	backup_reader_fini(&r);
 	world_close(w);
 }
@@ -101,6 +127,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(backup_holds_the_state_at_its_start),
+		cmocka_unit_test(listing_over_several_turns_leaves_all_rows_to_send),
 		cmocka_unit_test(director_sends_nothing_until_leadership_is_confirmed),
 		cmocka_unit_test(other_users_and_wrong_offsets_are_refused),
 		cmocka_unit_test(sessions_are_limited_and_expire),
