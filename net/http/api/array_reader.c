@@ -141,16 +141,17 @@ static void confirm_output(struct api_call *call)
 		api_forward(call, results_release_request_encode(&request, api_arguments(call)));
 }
 
-static API_SCHEMA(
-	receipt_schema, NULL, NULL,
-	FIELD("receipt", INTEGER,
-	      "The `output_receipt` from before the read. It does not cover a later retry",
-	      .required = true));
+static API_SCHEMA(receipt_schema, NULL, NULL,
+		  FIELD("receipt", INTEGER,
+			"The `output_receipt` from before the read. The request fails if the job "
+			"has run again since",
+			.required = true));
 
 const struct api_operation api_job_output_confirm = {
 	.id = "confirmArrayOutput",
 	.summary = "Confirm that an ended array's owner has read all of its output",
-	.description = "The output is then cache, and counts towards no quota.",
+	.description = "The output is then cache, and counts towards no quota. Fails with 409 for "
+		       "a wrong receipt, and for anyone but the owner.",
 	.handler = confirm_output,
 	.rpc = RPC_OUTPUT_RELEASE,
 	.query = &receipt_schema,

@@ -590,7 +590,8 @@ static API_SCHEMA(confirm_schema, NULL, NULL,
 const struct api_operation api_job_files_confirm = {
 	.id = "confirmJobFiles",
 	.summary = "Confirm that the job's owner has a complete copy of its result files",
-	.description = "The cluster may then drop them, unless a dependent needs them.",
+	.description = "The cluster may then drop them, unless a dependent needs them. Fails with "
+		       "409 for a wrong receipt, and for anyone but the owner.",
 	.handler = release_files,
 	.rpc = RPC_RESULTS_CONFIRM,
 	.query = &confirm_schema,

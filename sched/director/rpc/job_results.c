@@ -302,13 +302,16 @@ void rpc_handle_output_release(struct director *d, const struct rpc_request *req
 
 	if (!entry)
 		return;
-	const bool is_valid = job_is_array(&job) && is_owner(d, &job, reply) &&
-			      args.receipt == job_ended_us(&job);
-
-	if (is_valid && args.read == RESULTS_STORED) {
+	if (!job_is_array(&job)) {
+		reply_conflict(d, reply, "the job is not an array");
+	} else if (!is_owner(d, &job, reply)) {
+		reply_conflict(d, reply, "only the job's owner can confirm its output");
+	} else if (args.receipt != job_ended_us(&job)) {
+		reply_conflict(d, reply, "the job has run again since that read");
+	} else if (args.read == RESULTS_STORED) {
 		job.progress.has_reader = false;
 		reply_ok_on_commit(unread_output_stage_release(d, entry, &job), reply);
-	} else if (is_valid && file_is_needed(d, entry, FILE_UNREAD_OUTPUT)) {
+	} else if (file_is_needed(d, entry, FILE_UNREAD_OUTPUT)) {
 		reply_ok_on_commit(unread_output_stage_read(d, entry, &job), reply);
 	} else {
 		reply_ok(reply, d->outbox);
