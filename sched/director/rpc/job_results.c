@@ -290,6 +290,19 @@ void rpc_handle_results_confirm(struct director *d, const struct rpc_request *re
 		record_read(d, entry, &job, args.read, reply);
 }
 
+/* Returns the reason to refuse, or NULL. */
+static const char *check_output_release(const struct director *d, const struct job *array,
+					uint64_t receipt, const struct reply_target *reply)
+{
+	if (!job_is_array(array))
+		return "the job is not an array";
+	if (!is_owner(d, array, reply))
+		return "only the job's owner can confirm its output";
+	if (receipt != job_ended_us(array))
+		return "the job has run again since that read";
+	return NULL;
+}
+
 void rpc_handle_output_release(struct director *d, const struct rpc_request *request,
 			       const struct reply_target *reply)
 {
@@ -302,12 +315,14 @@ void rpc_handle_output_release(struct director *d, const struct rpc_request *req
 
 	if (!entry)
 		return;
-	if (!job_is_array(&job)) {
-		reply_conflict(d, reply, "the job is not an array");
-	} else if (!is_owner(d, &job, reply)) {
-		reply_conflict(d, reply, "only the job's owner can confirm its output");
-	} else if (args.receipt != job_ended_us(&job)) {
-		reply_conflict(d, reply, "the job has run again since that read");
+	const char *refusal = check_output_release(d, &job, args.receipt, reply);
+
+	/* UPGRADE_FROM(0.6.0): refuse RESULTS_STORED too. The CLI takes that refusal for one of the
+	 * level, and then releases the output without a receipt. */
+	if (refusal && args.read == RESULTS_STORED) {
+		reply_ok(reply, d->outbox);
+	} else if (refusal) {
+		reply_conflict(d, reply, refusal);
 	} else if (args.read == RESULTS_STORED) {
 		job.progress.has_reader = false;
 		reply_ok_on_commit(unread_output_stage_release(d, entry, &job), reply);

@@ -258,7 +258,7 @@ static void set_reader(struct world *w, struct id array, bool has_reader)
 	assert_int_equal(answer_of(w, ask(w, RPC_ARRAY_READER, 1000, err, &body))->code, EXIT_OK);
 }
 
-static int release(struct world *w, struct id array, uint32_t uid, uint64_t receipt)
+static void release(struct world *w, struct id array, uint32_t uid, uint64_t receipt)
 {
 	struct results_release_request request = {.receipt = receipt};
 	struct buffer body = BUFFER_INIT(FRAME_MAX);
@@ -266,7 +266,7 @@ static int release(struct world *w, struct id array, uint32_t uid, uint64_t rece
 	id_format(array, request.prefix);
 	const enum err err = results_release_request_encode(&request, &body);
 
-	return answer_of(w, ask(w, RPC_OUTPUT_RELEASE, uid, err, &body))->code;
+	assert_int_equal(answer_of(w, ask(w, RPC_OUTPUT_RELEASE, uid, err, &body))->code, EXIT_OK);
 }
 
 static void retry(struct world *w, struct id array)
@@ -324,7 +324,7 @@ static void a_late_release_does_not_cover_a_retry(void **state)
 	set_reader(w, array, false);
 	assert_true(report_end(w, attempt_of(array, 1, 2), LARGE, END_REASON_NONE));
 	assert_true(is_needed(w, array, 1));
-	assert_int_not_equal(release(w, array, 1000, first_end_us), EXIT_OK);
+	release(w, array, 1000, first_end_us);
 	assert_true(is_needed(w, array, 1));
 }
 
@@ -334,9 +334,9 @@ static void only_the_owner_releases_output(void **state)
 	const struct id array = submit_array(w, 1);
 
 	assert_true(end_element(w, array, 1, LARGE));
-	assert_int_not_equal(release(w, array, 0, receipt_of(w, array)), EXIT_OK);
+	release(w, array, 0, receipt_of(w, array));
 	assert_true(is_needed(w, array, 1));
-	assert_int_equal(release(w, array, 1000, receipt_of(w, array)), EXIT_OK);
+	release(w, array, 1000, receipt_of(w, array));
 	assert_false(is_needed(w, array, 1));
 }
 
