@@ -14,6 +14,7 @@ enum copy_kind {
 	COPY_KIND_SOURCES,    /* a job's archives, from `source` on */
 	COPY_KIND_ONE_SOURCE, /* only `source` */
 	COPY_KIND_CHECKPOINT, /* that of `attempt` */
+	COPY_KIND_OUTPUT,     /* the pinned copy of the output of step `source` in `attempt` */
 };
 
 struct copy_item {

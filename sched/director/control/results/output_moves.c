@@ -78,7 +78,8 @@ static bool was_taken_with_array(const struct director *d, const struct job_entr
 	       !file_need(d, entry, FILE_RESULTS).for_owner;
 }
 
-/* No audit corrects these records, so the copy may be gone unless a task has just confirmed it. */
+/* Cache has no audit, and that of a pinned copy may be a minute away. So the copy may be gone, unless a
+ * task has just confirmed it. */
 static bool is_enough(const struct director *d, const struct result_copy *copy, bool is_needed,
 		      bool is_new)
 {

@@ -15,6 +15,7 @@
 #include "sched/director/control/role/failover.h"
 #include "sched/director/control/txn.h"
 #include "sched/director/control/workers/scheduler_records.h"
+#include "sched/job/records/output_sources.h"
 #include "sched/proto/files/job_inputs.h"
 
 /* The pauses grow with the number of copies, so that their share of the CPU does not. */
@@ -59,6 +60,24 @@ static void push_checkpoint(struct copy_stack *stack, const struct job_entry *en
 						  .origin = origin});
 }
 
+static void push_output(struct copy_stack *stack, struct attempt output, enum copy_origin origin)
+{
+	copy_stack_push(stack, (struct copy_item){.job = output.job,
+						  .kind = COPY_KIND_OUTPUT,
+						  .source = output.step,
+						  .attempt = output.number,
+						  .origin = origin});
+}
+
+/* Queue what a task has worked on again. */
+static void push_copy(struct copy_stack *stack, struct attempt attempt, enum copy_origin origin)
+{
+	if (attempt_is_output(attempt))
+		push_output(stack, attempt, origin);
+	else
+		push_job(stack, attempt.job, origin);
+}
+
 static void result_copies_fini(struct director *d)
 {
 	free(d->result_copies->fresh.items);
@@ -81,13 +100,18 @@ static void result_copies_start(struct director *d)
 
 /* --- Which copies stay --- */
 
-/* Whether the schedulers are to keep a copy of this archive, if they have one. For a job that has not
- * ended, they do while it can become part of the results. */
+/* Whether the schedulers are to keep this copy pinned. For the archive of a job that has not ended, they
+ * do while it can become part of the results. */
 static bool copy_is_kept(const struct director *d, const struct job_entry *entry,
-			 struct attempt attempt)
+			 const struct result_copy *copy)
 {
+	const struct attempt attempt = copy->attempt;
 	struct job job;
 
+	if (attempt_is_output(attempt))
+		return file_is_needed(d, entry, FILE_OUTPUT) &&
+		       txn_read_job(d, entry, &job) == OK &&
+		       output_sources_include(&job, attempt, copy->worker);
 	if (entry->ended && !entry->has_checkpoint)
 		return file_need(d, entry, FILE_RESULTS).is_pinned;
 	return txn_read_job(d, entry, &job) == OK && result_sources_may_include(&job, attempt) &&
@@ -129,9 +153,8 @@ static bool copy_is_due_for_release(const struct director *d, const struct job_e
 	if (awaits_commit(entry))
 		return false;
 	if (copy->is_spare)
-		return !file_need(d, entry, FILE_RESULTS).is_spare &&
-		       !copy_is_kept(d, entry, copy->attempt);
-	return copy->needed && (copy_is_evictable(entry) || !copy_is_kept(d, entry, copy->attempt));
+		return !file_need(d, entry, FILE_RESULTS).is_spare && !copy_is_kept(d, entry, copy);
+	return copy->needed && (copy_is_evictable(entry) || !copy_is_kept(d, entry, copy));
 }
 
 /* Mark the entry if the record is for the job's current results. */
@@ -230,7 +253,7 @@ void result_copies_job_committed(struct director *d, struct job_entry *entry)
 		const struct attempt attempt = state->tasks[i].copy.attempt;
 
 		if (id_equal(attempt.job, entry->id) && !(attempt.step & ATTEMPT_CHECKPOINT) &&
-		    !copy_is_kept(d, entry, attempt))
+		    !copy_is_kept(d, entry, &state->tasks[i].copy))
 			state->tasks[i] = state->tasks[--state->task_count];
 	}
 	queue_if_needed(d, entry);
@@ -431,6 +454,24 @@ static uint32_t sweep_records(struct director *d)
 	return count;
 }
 
+/* output_moves.h has pinned it. spare_copies.h checks those that it pins. */
+static bool is_moved_output(const struct result_copy *copy)
+{
+	return attempt_is_output(copy->attempt) && copy->needed && !copy->is_spare;
+}
+
+/* Most needed output has no pinned copy, so the records are fewer to search than the jobs. */
+static void queue_output_audits(struct director *d)
+{
+	struct bytes key = state_key_prefix(STATE_RESULT_COPY), record, name;
+	struct result_copy copy;
+
+	while (kv_next(d->map, key, &key, &record) == OK &&
+	       state_key_kind(key, &name) == STATE_RESULT_COPY)
+		if (result_copy_decode(record, &copy) == OK && is_moved_output(&copy))
+			push_output(&d->result_copies->audit, copy.attempt, COPY_ORIGIN_AUDIT);
+}
+
 static void begin_audit(struct director *d)
 {
 	struct result_copies_state *state = d->result_copies;
@@ -445,6 +486,7 @@ static void begin_audit(struct director *d)
 	for (uint32_t i = 0; i < state->task_count; i++)
 		if (!(state->tasks[i].copy.attempt.step & ATTEMPT_CHECKPOINT))
 			state->tasks[i].origin = COPY_ORIGIN_OUTDATED;
+	queue_output_audits(d);
 	for (uint32_t i = 0; i < order->count; i++) {
 		const struct job_entry *entry = order->slots[i].entry;
 
@@ -510,6 +552,22 @@ struct copy_task result_copies_make_task(const struct director *d, const struct 
 
 	(void)result_copy_find(d->map, attempt, &task.copy);
 	return task;
+}
+
+static void start_output_task(struct director *d, struct copy_item item)
+{
+	const struct attempt output = {
+		.job = item.job, .step = item.source, .number = item.attempt};
+	const struct job_entry *entry = job_index_find(&d->jobs, item.job);
+	struct job job;
+
+	if (!entry || find_task(d->result_copies, output) || txn_read_job(d, entry, &job) != OK)
+		return;
+	struct copy_task task = result_copies_make_task(d, &job, output, id_none);
+
+	task.origin = item.origin;
+	if (is_moved_output(&task.copy) && copy_is_kept(d, entry, &task.copy))
+		add_task(d, &task, item);
 }
 
 static struct copy_task task_for_source(const struct director *d, const struct job *job,
@@ -584,8 +642,31 @@ static void start_tasks(struct director *d, const struct copy_stack *stack)
 		state->tasks = grow_resize(NULL, COPY_TASKS_MAX, sizeof(*state->tasks));
 	if (item.kind == COPY_KIND_CHECKPOINT)
 		start_checkpoint_task(d, item);
+	else if (item.kind == COPY_KIND_OUTPUT)
+		start_output_task(d, item);
 	else
 		start_source_tasks(d, item, is_fresh);
+}
+
+/* Tell the archive's move, its worker and its dependents of a task's outcome. */
+static void follow_archive_outcome(struct director *d, struct job_entry *entry,
+				   const struct copy_task *task, const struct result_copy *copy)
+{
+	/* After a success, the retry is under way until its record is committed. */
+	if (entry->copy_retry == COPY_RETRY_QUEUED && !copy_state_is_stored(copy->state))
+		entry->copy_retry = COPY_RETRY_FAILED;
+	/* The worker takes its archive for copied, but that copy is now given up. */
+	const bool is_given_up = result_copy_is_pinned(&task->copy) &&
+				 (copy->state == COPY_NO_QUOTA || copy->state == COPY_DISK_FAILED);
+
+	if (!copy_state_is_stored(copy->state) &&
+	    (inputs_has_dependents(d, entry) ||
+	     (is_given_up && file_need(d, entry, FILE_RESULTS).for_owner)))
+		keep_requests_send_for_copy(d, copy);
+	const struct worker_entry *worker = worker_table_find(&d->workers, copy->worker);
+
+	if (copy->state == COPY_UNREACHABLE && worker && worker_entry_is_attached(worker))
+		mark_dependents(d, entry); /* their reason may say that they wait for the worker */
 }
 
 static void finish_task(struct director *d, const struct copy_task *task,
@@ -594,35 +675,24 @@ static void finish_task(struct director *d, const struct copy_task *task,
 	struct result_copies_state *state = d->result_copies;
 	struct job_entry *entry = job_index_find(&d->jobs, task->copy.attempt.job);
 
-	if (!entry || !copy_is_kept(d, entry, task->copy.attempt))
+	if (!entry || !copy_is_kept(d, entry, &task->copy))
 		return;
+	const bool is_output = attempt_is_output(task->copy.attempt);
 	const struct result_copy copy = {.attempt = task->copy.attempt,
 					 .worker = task->copy.worker,
 					 .blob = outcome->blob,
 					 .state = outcome->state,
-					 .needed = !copy_is_evictable(entry)};
+					 .needed = is_output || !copy_is_evictable(entry),
+					 .expires_us = task->copy.expires_us};
 
-	/* After a success, the retry is under way until its record is committed. */
-	if (entry->copy_retry == COPY_RETRY_QUEUED && !copy_state_is_stored(copy.state))
-		entry->copy_retry = COPY_RETRY_FAILED;
 	if (outcome->may_improve) {
-		push_job(&state->delayed, entry->id, COPY_ORIGIN_REQUEST);
+		push_copy(&state->delayed, copy.attempt, COPY_ORIGIN_REQUEST);
 		state->delayed_us = min_u64(state->delayed_us, d->now_us + SHORT_PAUSE_US);
 	}
 	if (task->origin == COPY_ORIGIN_OUTDATED && copy_state_is_stored(copy.state))
-		push_job(&state->audit, entry->id, COPY_ORIGIN_AUDIT);
-	/* The worker takes its archive for copied, but that copy is now given up. */
-	const bool is_given_up = result_copy_is_pinned(&task->copy) &&
-				 (copy.state == COPY_NO_QUOTA || copy.state == COPY_DISK_FAILED);
-
-	if (!copy_state_is_stored(copy.state) &&
-	    (inputs_has_dependents(d, entry) ||
-	     (is_given_up && file_need(d, entry, FILE_RESULTS).for_owner)))
-		keep_requests_send_for_copy(d, &copy);
-	const struct worker_entry *worker = worker_table_find(&d->workers, copy.worker);
-
-	if (copy.state == COPY_UNREACHABLE && worker && worker_entry_is_attached(worker))
-		mark_dependents(d, entry); /* their reason may say that they wait for the worker */
+		push_copy(&state->audit, copy.attempt, COPY_ORIGIN_AUDIT);
+	if (!is_output)
+		follow_archive_outcome(d, entry, task, &copy);
 	if (copy.state == task->copy.state && task->copy.needed && !task->copy.is_spare)
 		return;
 	result_copies_stage_outcome(d, task, &copy);
@@ -655,6 +725,13 @@ bool result_copies_retry_once(struct director *d, struct job_entry *entry, struc
 	return entry->copy_retry == COPY_RETRY_QUEUED || find_task(d->result_copies, attempt);
 }
 
+/* A job with several archives may be queued several times in a row. */
+static bool is_repetition(struct copy_item item, struct copy_item previous)
+{
+	return item.kind == COPY_KIND_SOURCES && previous.kind == COPY_KIND_SOURCES &&
+	       id_equal(item.job, previous.job);
+}
+
 /* Run the audits and retries that are due. */
 static void result_copies_turn(struct director *d)
 {
@@ -677,10 +754,8 @@ static void result_copies_turn(struct director *d)
 					      state->delayed.count * SHORT_PAUSE_PER_COPY_US;
 	if (has_audit_items(state))
 		return;
-	/* A job with several archives may be there several times in a row. */
 	for (uint32_t i = 0; i < state->delayed.count; i++)
-		if (i == 0 ||
-		    !id_equal(state->delayed.items[i].job, state->delayed.items[i - 1].job))
+		if (i == 0 || !is_repetition(state->delayed.items[i], state->delayed.items[i - 1]))
 			copy_stack_push(&state->audit, state->delayed.items[i]);
 	state->delayed.count = 0;
 }
@@ -774,6 +849,16 @@ bool result_copies_is_on_director(const struct director *d, const struct result_
 	       (!d->config.has_blob || d->config.has_blob(d->config.context, &copy->blob));
 }
 
+/* A leave may copy it as cache now, and each of the two tasks would restart the other's transfer. */
+static bool is_for_released_output(const struct director *d, const struct copy_task *task)
+{
+	if (!attempt_is_output(task->copy.attempt))
+		return false;
+	const struct job_entry *entry = job_index_find(&d->jobs, task->copy.attempt.job);
+
+	return !entry || !file_is_needed(d, entry, FILE_OUTPUT);
+}
+
 void result_copies_run_tasks(struct director *d, copy_lookup *lookup, void *context)
 {
 	struct result_copies_state *state = d->result_copies;
@@ -783,6 +868,11 @@ void result_copies_run_tasks(struct director *d, copy_lookup *lookup, void *cont
 		start_tasks(d, next_stack(state));
 	for (uint32_t i = state->task_count; d->serving && i-- > 0;) {
 		struct copy_task task = state->tasks[i];
+
+		if (is_for_released_output(d, &task)) {
+			state->tasks[i] = state->tasks[--state->task_count];
+			continue;
+		}
 		struct worker_entry *worker = worker_table_find(&d->workers, task.copy.worker);
 		const struct copy_outcome outcome =
 			result_copies_run_task(d, &task, lookup, context);
@@ -790,7 +880,8 @@ void result_copies_run_tasks(struct director *d, copy_lookup *lookup, void *cont
 					      !outcome.reads_worker && task.copy.needed &&
 					      copy_state_is_stored(task.copy.state);
 
-		if (worker && !copy_state_is_stored(outcome.state) && !is_routine_check)
+		if (worker && !copy_state_is_stored(outcome.state) && !is_routine_check &&
+		    !attempt_is_output(task.copy.attempt))
 			keep_source(d, worker, task.copy.attempt.job, outcome.state);
 		if (outcome.state == COPY_PENDING)
 			continue;

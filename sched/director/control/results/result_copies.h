@@ -2,7 +2,8 @@
  * (sched/job/records/result_copy.h) true. The transfer core moves the content.
  *
  * Nothing but the records is replicated: a new director begins with an audit, which confirms
- * or repairs every needed copy. So does a change among the schedulers. */
+ * or repairs every needed copy. So does a change among the schedulers. The audit also covers the
+ * copies of output that output_moves.h has pinned. */
 #pragma once
 
 #include "sched/director/control/module.h"
