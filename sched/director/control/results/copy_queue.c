@@ -17,6 +17,23 @@ bool copy_task_is_check(const struct copy_task *task)
 	return task->origin != COPY_ORIGIN_REQUEST && result_copy_is_pinned(&task->copy);
 }
 
+struct result_copy copy_task_record(const struct copy_task *task,
+				    const struct copy_outcome *outcome)
+{
+	return (struct result_copy){.attempt = task->copy.attempt,
+				    .worker = task->copy.worker,
+				    .blob = outcome->blob,
+				    .state = outcome->state};
+}
+
+struct copy_task *copy_tasks_find(struct copy_task *tasks, uint32_t count, struct attempt attempt)
+{
+	for (uint32_t i = 0; i < count; i++)
+		if (attempt_equal(tasks[i].copy.attempt, attempt))
+			return &tasks[i];
+	return NULL;
+}
+
 bool copy_tasks_admit_worker(const struct copy_task *tasks, uint32_t count, struct id worker)
 {
 	uint32_t own = 0, left = COPY_TASKS_MAX;

@@ -43,6 +43,11 @@ void copy_stack_push(struct copy_stack *stack, struct copy_item item);
 
 /* Whether it checks a recorded copy for an audit. A new copy is confirmed when it has arrived. */
 bool copy_task_is_check(const struct copy_task *task);
+/* The record that an outcome leads to, as cache and without expiry. */
+struct result_copy copy_task_record(const struct copy_task *task,
+				    const struct copy_outcome *outcome);
+/* NULL if no task is about the attempt. */
+struct copy_task *copy_tasks_find(struct copy_task *tasks, uint32_t count, struct attempt attempt);
 /* The rule. */
 bool copy_tasks_admit_worker(const struct copy_task *tasks, uint32_t count, struct id worker);
 

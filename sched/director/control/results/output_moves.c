@@ -6,8 +6,10 @@
 #include "core/base/grow.h"
 #include "core/base/minmax.h"
 #include "sched/director/control/context.h"
+#include "sched/director/control/results/copy_queue.h"
 #include "sched/director/control/results/file_need.h"
 #include "sched/director/control/results/result_copies.h"
+#include "sched/director/control/results/spare_copies.h"
 #include "sched/director/control/role/schema_upgrade.h"
 #include "sched/director/control/txn.h"
 #include "sched/job/records/output_sources.h"
@@ -16,8 +18,6 @@
 #define TASKS_MAX 8u
 /* A worker that has not asked for this long has gone, or is no longer drained. */
 #define ABANDON_US (3 * MOVE_REMINDER_US)
-/* Measuring the room visits every stored file. */
-#define ROOM_VALID_US SECOND_US
 
 enum phase { PHASE_QUEUED, PHASE_COPYING, PHASE_ENDED };
 
@@ -34,7 +34,6 @@ struct output_moves_state {
 	struct output_move_task *moves; /* in the order of the requests */
 	uint32_t count, capacity;
 	uint32_t copying_count;
-	uint64_t room_bytes, room_valid_until_us;
 };
 
 static void output_moves_fini(struct director *d)
@@ -91,20 +90,6 @@ static bool is_enough(const struct director *d, const struct result_copy *copy, 
 	return is_new || result_copies_is_on_director(d, copy);
 }
 
-static bool take_room(struct director *d, uint64_t bytes)
-{
-	struct output_moves_state *state = d->output_moves;
-
-	if (d->now_us >= state->room_valid_until_us) {
-		state->room_bytes = d->config.spare_room(d->config.context);
-		state->room_valid_until_us = d->now_us + ROOM_VALID_US;
-	}
-	if (bytes >= state->room_bytes)
-		return false;
-	state->room_bytes -= bytes;
-	return true;
-}
-
 static bool has_settled(const struct director *d, const struct output_move_task *move)
 {
 	return move->phase == PHASE_ENDED && !txn_is_uncommitted(d, move->batch_token);
@@ -117,7 +102,7 @@ static enum move_state queue_move(struct director *d, const struct result_move *
 
 	if (state->count >= share_of(&task, MOVES_MAX))
 		return MOVE_PENDING;
-	if (task.spare_action == SPARE_MAKE && !take_room(d, move->bytes))
+	if (task.spare_action == SPARE_MAKE && !spare_copies_take_room(d, move->bytes))
 		return MOVE_NO_QUOTA;
 	GROW(state->moves, state->capacity, state->count + 1, 16);
 	state->moves[state->count++] = (struct output_move_task){
@@ -178,13 +163,10 @@ bool output_moves_releases(const struct director *d, const struct result_move *m
 static void finish_move(struct director *d, struct output_move_task *move,
 			const struct copy_outcome *outcome)
 {
-	const struct result_copy copy = {.attempt = move->task.copy.attempt,
-					 .worker = move->task.copy.worker,
-					 .blob = outcome->blob,
-					 .state = outcome->state,
-					 .needed = move->task.spare_action == SPARE_NONE,
-					 .expires_us = move->expires_us};
+	struct result_copy copy = copy_task_record(&move->task, outcome);
 
+	copy.needed = move->task.spare_action == SPARE_NONE;
+	copy.expires_us = move->expires_us;
 	move->phase = PHASE_ENDED;
 	move->outcome = move_state_of_copy(&copy, d->config.self);
 	d->output_moves->copying_count--;

@@ -235,10 +235,7 @@ static void queue_inputs(struct director *d, struct bytes text)
 
 static struct copy_task *find_task(const struct result_copies_state *state, struct attempt attempt)
 {
-	for (uint32_t i = 0; i < state->task_count; i++)
-		if (attempt_equal(state->tasks[i].copy.attempt, attempt))
-			return &state->tasks[i];
-	return NULL;
+	return copy_tasks_find(state->tasks, state->task_count, attempt);
 }
 
 void result_copies_job_committed(struct director *d, struct job_entry *entry)
@@ -678,13 +675,10 @@ static void finish_task(struct director *d, const struct copy_task *task,
 	if (!entry || !copy_is_kept(d, entry, &task->copy))
 		return;
 	const bool is_output = attempt_is_output(task->copy.attempt);
-	const struct result_copy copy = {.attempt = task->copy.attempt,
-					 .worker = task->copy.worker,
-					 .blob = outcome->blob,
-					 .state = outcome->state,
-					 .needed = is_output || !copy_is_evictable(entry),
-					 .expires_us = task->copy.expires_us};
+	struct result_copy copy = copy_task_record(task, outcome);
 
+	copy.needed = is_output || !copy_is_evictable(entry);
+	copy.expires_us = task->copy.expires_us;
 	if (outcome->may_improve) {
 		push_copy(&state->delayed, copy.attempt, COPY_ORIGIN_REQUEST);
 		state->delayed_us = min_u64(state->delayed_us, d->now_us + SHORT_PAUSE_US);

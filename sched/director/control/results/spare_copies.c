@@ -5,6 +5,7 @@
 #include "core/base/minmax.h"
 #include "sched/api/problem.h"
 #include "sched/director/control/context.h"
+#include "sched/director/control/results/copy_queue.h"
 #include "sched/director/control/results/file_need.h"
 #include "sched/director/control/results/output_moves.h"
 #include "sched/director/control/results/result_copies.h"
@@ -28,7 +29,6 @@ struct pass {
 	bool rechecks;         /* the copies on other schedulers */
 	bool has_failed_disk;
 	struct id unreachable; /* a worker that is skipped for the rest of the pass */
-	uint64_t room_bytes, room_valid_until_us;
 	uint32_t result_count;
 	uint32_t single_count; /* archives for whose copies there is no room */
 };
@@ -40,6 +40,7 @@ struct spare_copies_state {
 	uint32_t single_count; /* of the last complete pass */
 	struct copy_task tasks[TASKS_MAX];
 	uint32_t task_count;
+	uint64_t room_bytes, room_valid_until_us;
 };
 
 static bool is_wanted(const struct director *d, const struct job_entry *entry, enum file_kind kind)
@@ -87,6 +88,20 @@ void spare_copies_recheck(struct director *d)
 	d->spare_copies->next_pass_rechecks = true;
 }
 
+bool spare_copies_take_room(struct director *d, uint64_t bytes)
+{
+	struct spare_copies_state *state = d->spare_copies;
+
+	if (d->now_us >= state->room_valid_until_us) {
+		state->room_bytes = d->config.spare_room(d->config.context);
+		state->room_valid_until_us = d->now_us + ROOM_VALID_US;
+	}
+	if (bytes >= state->room_bytes)
+		return false;
+	state->room_bytes -= bytes;
+	return true;
+}
+
 /* --- One archive --- */
 
 static bool is_in_service(const struct director *d, struct id id)
@@ -103,20 +118,6 @@ static bool is_good_spare(const struct director *d, const struct result_copy *co
 		return false;
 	return !id_equal(copy->worker, d->config.self) ||
 	       (copy->state == COPY_REPLICATED && !d->spare_copies->pass.rechecks);
-}
-
-static bool take_room(struct director *d, uint64_t bytes)
-{
-	struct pass *pass = &d->spare_copies->pass;
-
-	if (d->now_us >= pass->room_valid_until_us) {
-		pass->room_bytes = d->config.spare_room(d->config.context);
-		pass->room_valid_until_us = d->now_us + ROOM_VALID_US;
-	}
-	if (pass->has_failed_disk || bytes >= pass->room_bytes)
-		return false;
-	pass->room_bytes -= bytes;
-	return true;
 }
 
 static bool needs_pin(const struct director *d, const struct result_copy *copy)
@@ -154,21 +155,14 @@ static enum spare_action choose_action(struct director *d, const struct job *job
 			? max_u64(job->results.output_bytes, job->out_size + job->err_size)
 			: job->results.bytes;
 
-	if (result_copies_is_on_director(d, copy) || take_room(d, bytes))
+	if (result_copies_is_on_director(d, copy) ||
+	    (!pass->has_failed_disk && spare_copies_take_room(d, bytes)))
 		return SPARE_MAKE;
 	pass->single_count++;
 	return SPARE_NONE;
 }
 
 /* --- The pass --- */
-
-static bool is_running(const struct spare_copies_state *state, struct attempt attempt)
-{
-	for (uint32_t i = 0; i < state->task_count; i++)
-		if (attempt_equal(state->tasks[i].copy.attempt, attempt))
-			return true;
-	return false;
-}
 
 static uint32_t list_sources(const struct director *d, const struct job_entry *entry,
 			     const struct job *job, struct result_source out[2 * STEPS_MAX])
@@ -200,14 +194,13 @@ static bool start_tasks(struct director *d, const struct job_entry *entry)
 		if (state->task_count == TASKS_MAX)
 			return false;
 		const struct result_source *source = &sources[pass->source++];
-		struct copy_task task = {
-			.copy = {.attempt = source->attempt, .worker = source->worker},
-			.uid = job.uid,
-			.owner_limit = UINT64_MAX};
 
-		if (source->was_lost || is_running(state, source->attempt))
+		if (source->was_lost ||
+		    copy_tasks_find(state->tasks, state->task_count, source->attempt))
 			continue;
-		(void)result_copy_find(d->map, source->attempt, &task.copy);
+		struct copy_task task =
+			result_copies_make_task(d, &job, source->attempt, source->worker);
+
 		task.spare_action = choose_action(d, &job, &task.copy);
 		task.was_admitted = task.spare_action == SPARE_PIN;
 		if (task.spare_action != SPARE_NONE)
@@ -257,12 +250,9 @@ static void finish_task(struct director *d, const struct job_entry *entry,
 	struct pass *pass = &d->spare_copies->pass;
 	const bool is_stored = copy_state_is_stored(outcome->state);
 	const bool is_new = task->spare_action == SPARE_MAKE;
-	struct result_copy copy = {.attempt = task->copy.attempt,
-				   .worker = task->copy.worker,
-				   .blob = outcome->blob,
-				   .state = outcome->state,
-				   .is_spare = true};
+	struct result_copy copy = copy_task_record(task, outcome);
 
+	copy.is_spare = true;
 	if (attempt_is_output(copy.attempt) && entry->results_keep_s > 0)
 		copy.expires_us = entry->ended_us + entry->results_keep_s * SECOND_US;
 	if (task->spare_action == SPARE_PIN) {

@@ -199,6 +199,29 @@ static void audit_leaves_a_copy_of_cache_alone(void **state)
 	assert_false(copy.needed);
 }
 
+static uint32_t count_spare_tasks(struct world *w)
+{
+	uint32_t count = 0;
+
+	run_copies(w, copy_all_but_cache, &count);
+	return count;
+}
+
+static void spare_copies_and_moves_do_not_count_the_same_room(void **state)
+{
+	struct world *w = *state;
+	const struct attempt cached = print_much(w, false);
+
+	(void)print_much(w, true);
+	room_bytes = OUTPUT_SIZE * 3 / 2;
+	for (uint32_t i = 0; i < 60; i++) /* until the array's output is due for a spare copy */
+		pass_second(w);
+	world_connect(w, 0);
+	assert_int_equal(count_spare_tasks(w), 1);
+	request_move(w, cached);
+	assert_int_equal(count_spare_tasks(w), 1);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, open_world, close_world)
 
 int main(void)
@@ -208,6 +231,7 @@ int main(void)
 		TEST(worker_is_not_removed_while_the_pinned_copy_is_missing),
 		TEST(audit_keeps_the_expiry_of_the_copy),
 		TEST(audit_leaves_a_copy_of_cache_alone),
+		TEST(spare_copies_and_moves_do_not_count_the_same_room),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
