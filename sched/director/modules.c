@@ -35,6 +35,7 @@
 #include "sched/director/control/queue/retry_waits.h"
 #include "sched/director/control/queue/shortage_waits.h"
 #include "sched/director/control/queue/wait_reason.h"
+#include "sched/director/control/results/copy_records.h"
 #include "sched/director/control/results/inputs.h"
 #include "sched/director/control/results/output_moves.h"
 #include "sched/director/control/results/packing_pauses.h"
@@ -169,6 +170,7 @@ static const struct row {
 	{&failover_module, TURN_ALWAYS, 260},
 	{&commit_pauses_module, TURN_SERVING, NO_RANK},
 	{&result_copies_module, TURN_ALWAYS, 200},
+	{&copy_records_module, TURN_SERVING, 201},
 	{&spare_copies_module, TURN_SERVING, 205},
 	{&output_moves_module, TURN_SERVING, 206},
 

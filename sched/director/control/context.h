@@ -57,6 +57,7 @@ struct director {
 	struct assign_state *assign;
 	struct backup_state *backup;
 	struct calendar_runner_state *calendar_runner;
+	struct copy_records_state *copy_records;
 	struct deferred_actions *deferred_actions;
 	struct drains_state *drains;
 	struct event_log_state *event_log;

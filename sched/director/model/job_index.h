@@ -101,7 +101,7 @@ struct job_entry {
 	bool has_scattered_results : 1; /* they are not just one archive, on worker_id */
 	bool recurs : 1;                /* it is a run of a service or calendar entry */
 	bool has_unpacked : 1;          /* some result files could not be packed, and stay */
-	bool has_copy : 1;         /* its results have a needed copy record; for result_copies.c */
+	bool has_copy : 1;         /* its results have a needed copy record; for copy_records.c */
 	bool copy_queued : 1;      /* for result_copies.c */
 	unsigned copy_retry : 2;   /* enum copy_retry */
 	bool retry_wait_ended : 1; /* for this attempt number */

@@ -7,6 +7,7 @@
 #include "core/base/minmax.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/results/copy_queue.h"
+#include "sched/director/control/results/copy_records.h"
 #include "sched/director/control/results/file_need.h"
 #include "sched/director/control/results/result_copies.h"
 #include "sched/director/control/results/spare_copies.h"
@@ -172,7 +173,7 @@ static void finish_move(struct director *d, struct output_move_task *move,
 	d->output_moves->copying_count--;
 	if (!copy_state_is_stored(copy.state))
 		return;
-	result_copies_stage_outcome(d, &move->task, &copy);
+	copy_records_stage_outcome(d, &move->task, &copy);
 	move->batch_token = pending_batches_current(&d->batches)->token;
 }
 
@@ -196,7 +197,7 @@ static bool can_start(const struct director *d, const struct output_move_task *m
 {
 	return move->phase == PHASE_QUEUED &&
 	       d->output_moves->copying_count < share_of(&move->task, TASKS_MAX) &&
-	       result_copies_may_stage(d);
+	       copy_records_may_stage(d);
 }
 
 void output_moves_run_tasks(struct director *d, copy_lookup *lookup, void *context)
@@ -215,7 +216,7 @@ void output_moves_run_tasks(struct director *d, copy_lookup *lookup, void *conte
 		const struct copy_outcome outcome =
 			result_copies_run_task(d, &move->task, lookup, context);
 
-		if (outcome.state != COPY_PENDING && result_copies_may_stage(d))
+		if (outcome.state != COPY_PENDING && copy_records_may_stage(d))
 			finish_move(d, move, &outcome);
 	}
 }

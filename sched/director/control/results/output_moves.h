@@ -2,8 +2,8 @@
  *
  * Needed output gets a pinned copy, like results. Other output gets one on the director, as
  * cache, if there is room for a spare copy. Only a copy that exists gets a record: the worker hears of
- * a failure, and asks again in its next round. result_copies.h audits the pinned copies, and releases
- * and deletes the records. */
+ * a failure, and asks again in its next round. result_copies.h audits the pinned copies, and
+ * copy_records.h releases them. */
 #pragma once
 
 #include "sched/director/control/module.h"

@@ -9,22 +9,19 @@
 #include "sched/director/control/context.h"
 #include "sched/director/control/results/checkpoints.h"
 #include "sched/director/control/results/copy_queue.h"
+#include "sched/director/control/results/copy_records.h"
 #include "sched/director/control/results/file_need.h"
 #include "sched/director/control/results/inputs.h"
 #include "sched/director/control/results/keep_requests.h"
-#include "sched/director/control/role/failover.h"
 #include "sched/director/control/txn.h"
 #include "sched/director/control/workers/scheduler_records.h"
-#include "sched/job/records/output_sources.h"
 #include "sched/proto/files/job_inputs.h"
 
 /* The pauses grow with the number of copies, so that their share of the CPU does not. */
 #define AUDIT_PAUSE_US          UINT64_C(60000000)
 #define AUDIT_PAUSE_PER_COPY_US UINT64_C(20000)
-#define SHORT_PAUSE_US          UINT64_C(1000000)
-#define SHORT_PAUSE_PER_COPY_US UINT64_C(200)
-
-#define COPY_TOKEN_SLOTS        256u
+#define RETRY_PAUSE_US          UINT64_C(1000000)
+#define RETRY_PAUSE_PER_COPY_US UINT64_C(200)
 
 struct result_copies_state {
 	struct copy_stack fresh;   /* may lack a record */
@@ -33,17 +30,11 @@ struct result_copies_state {
 	struct copy_backlog backlog;
 	struct copy_task *tasks; /* COPY_TASKS_MAX, from the first use */
 	uint32_t task_count;
-	uint32_t running_count; /* tasks that were still pending when they last ran */
-	uint64_t audit_us, sweep_us, delayed_us; /* UINT64_MAX if there is no need */
-	uint64_t next_sweep_us;                  /* the earliest */
-	bool is_audit_wanted;   /* the records may be outdated, and no audit has begun since */
-	uint64_t audit_token;   /* of the last record that an audit has staged */
-	uint64_t release_token; /* of the last batch that releases a copy or a checkpoint */
-	uint64_t requested_us;  /* when a checkpoint or a move was last queued */
-	uint64_t swept_us;      /* when a sweep last left nothing to release */
-	uint64_t pinned_bytes;
-	uint32_t pinned_count;
-	uint64_t batch_tokens[COPY_TOKEN_SLOTS]; /* of the last staged record, by job hash */
+	uint32_t running_count;        /* tasks that were still pending when they last ran */
+	uint64_t audit_us, delayed_us; /* UINT64_MAX if there is no need */
+	bool is_audit_wanted;  /* the records may be outdated, and no audit has begun since */
+	uint64_t audit_token;  /* of the last record that an audit has staged */
+	uint64_t requested_us; /* when a checkpoint or a move was last queued */
 };
 
 static void push_job(struct copy_stack *stack, struct id job, enum copy_origin origin)
@@ -94,111 +85,13 @@ static void result_copies_start(struct director *d)
 	state->task_count = 0;
 	state->audit_us = d->now_us;
 	state->is_audit_wanted = true;
-	state->audit_token = state->release_token = 0;
-	state->sweep_us = state->delayed_us = UINT64_MAX;
-}
-
-/* --- Which copies stay --- */
-
-/* Whether the schedulers are to keep this copy pinned. For the archive of a job that has not ended, they
- * do while it can become part of the results. */
-static bool copy_is_kept(const struct director *d, const struct job_entry *entry,
-			 const struct result_copy *copy)
-{
-	const struct attempt attempt = copy->attempt;
-	struct job job;
-
-	if (attempt_is_output(attempt))
-		return file_is_needed(d, entry, FILE_OUTPUT) &&
-		       txn_read_job(d, entry, &job) == OK &&
-		       output_sources_include(&job, attempt, copy->worker);
-	if (entry->ended && !entry->has_checkpoint)
-		return file_need(d, entry, FILE_RESULTS).is_pinned;
-	return txn_read_job(d, entry, &job) == OK && result_sources_may_include(&job, attempt) &&
-	       (!entry->ended || file_need(d, entry, FILE_RESULTS).is_pinned);
-}
-
-/* True while an attempt has the interim results. Its checkpoint may need the room of their copy. */
-static bool copy_is_evictable(const struct job_entry *entry)
-{
-	return entry->has_checkpoint && job_state_is_assigned(entry->state);
-}
-
-/* The entry shows a staged change, but the job's record does not, and so may list another attempt's
- * archive. The commit reviews the copy. */
-static bool awaits_commit(const struct job_entry *entry)
-{
-	return entry->has_checkpoint && !job_entry_is_committed(entry);
-}
-
-static bool has_expired(const struct director *d, const struct result_copy *copy)
-{
-	return copy->expires_us != 0 && d->wall_us >= copy->expires_us;
-}
-
-/* Otherwise its record goes when it is released. */
-static bool copy_stays_as_cache(const struct director *d, const struct result_copy *copy)
-{
-	if (attempt_is_output(copy->attempt))
-		return copy_state_is_stored(copy->state) && !has_expired(d, copy);
-	return !copy->is_spare;
-}
-
-static bool copy_is_due_for_release(const struct director *d, const struct job_entry *entry,
-				    const struct result_copy *copy)
-{
-	if (attempt_is_output(copy->attempt))
-		return (copy->needed || copy->is_spare || has_expired(d, copy)) &&
-		       !file_is_needed(d, entry, FILE_OUTPUT);
-	if (awaits_commit(entry))
-		return false;
-	if (copy->is_spare)
-		return !file_need(d, entry, FILE_RESULTS).is_spare && !copy_is_kept(d, entry, copy);
-	return copy->needed && (copy_is_evictable(entry) || !copy_is_kept(d, entry, copy));
-}
-
-/* Mark the entry if the record is for the job's current results. */
-static void copy_note_in_entry(const struct director *d, struct job_entry *entry,
-			       const struct result_copy *copy)
-{
-	struct job job;
-
-	if (entry->has_copy || copy->is_spare || attempt_is_output(copy->attempt) ||
-	    awaits_commit(entry))
-		return;
-	if (!entry->has_checkpoint) {
-		entry->has_copy = entry->ended && copy->needed;
-		return;
-	}
-	if (txn_read_job(d, entry, &job) != OK ||
-	    !result_sources_include(&job, copy->attempt, copy->worker))
-		return;
-	if (copy_is_evictable(entry)) {
-		entry->moves_interim_results = false;
-	} else if (copy->needed || copy_state_is_stored(copy->state)) {
-		entry->has_copy = entry->ended;
-		entry->moves_interim_results = !entry->ended;
-	}
+	state->audit_token = 0;
+	state->delayed_us = UINT64_MAX;
 }
 
 /* --- Queueing --- */
 
-/* With any change of its job, a copy of interim results may become final or outdated. */
-static void review_interim_copy(struct director *d, struct job_entry *entry)
-{
-	struct result_copy copy;
-	struct bytes record;
-
-	if (!state_find(d->map, result_copy_key(job_entry_attempt(entry)), &record) ||
-	    result_copy_decode(record, &copy) != OK)
-		return;
-	copy_note_in_entry(d, entry, &copy);
-	keep_requests_send_interim(d, entry);
-	if (copy_is_due_for_release(d, entry, &copy))
-		result_copies_sweep_soon(d);
-}
-
-static void schedule_audit(struct director *d)
+void result_copies_schedule_audit(struct director *d)
 {
 	if (d->result_copies->audit_us == UINT64_MAX)
 		d->result_copies->audit_us = d->now_us + AUDIT_PAUSE_US;
@@ -238,30 +131,39 @@ static struct copy_task *find_task(const struct result_copies_state *state, stru
 	return copy_tasks_find(state->tasks, state->task_count, attempt);
 }
 
+void result_copies_drop_task(struct director *d, struct attempt attempt)
+{
+	struct result_copies_state *state = d->result_copies;
+	struct copy_task *task = find_task(state, attempt);
+
+	if (task)
+		*task = state->tasks[--state->task_count];
+}
+
 void result_copies_job_committed(struct director *d, struct job_entry *entry)
 {
 	struct result_copies_state *state = d->result_copies;
 	struct job job;
 
 	if (entry->has_checkpoint)
-		review_interim_copy(d, entry);
+		copy_records_review_interim(d, entry);
 	/* A task of an earlier attempt would overwrite the next record. Checkpoints have none. */
 	for (uint32_t i = state->task_count; i-- > 0;) {
 		const struct attempt attempt = state->tasks[i].copy.attempt;
 
 		if (id_equal(attempt.job, entry->id) && !(attempt.step & ATTEMPT_CHECKPOINT) &&
-		    !copy_is_kept(d, entry, &state->tasks[i].copy))
+		    !copy_records_is_kept(d, entry, &state->tasks[i].copy))
 			state->tasks[i] = state->tasks[--state->task_count];
 	}
 	queue_if_needed(d, entry);
 	if (checkpoints_need_pin(d, entry))
 		result_copies_queue_checkpoint(d, entry, CHECKPOINT_LATER_TRY);
 	if (entry->has_checkpoint_holder || (entry->has_checkpoint && entry->ended))
-		schedule_audit(d);
+		result_copies_schedule_audit(d);
 	if (!entry->has_inputs || job_index_parent_array(&d->jobs, entry))
 		return;
 	if (entry->ended)
-		state->sweep_us = state->next_sweep_us;
+		copy_records_sweep_soon(d);
 	else if (txn_read_job(d, entry, &job) == OK &&
 		 job_inputs_are_pending(&job.spec.exec_options.files.inputs))
 		queue_inputs(d, job.spec.exec_options.files.inputs.text);
@@ -282,16 +184,38 @@ void result_copies_move_interim(struct director *d, struct job_entry *entry)
 	queue_if_needed(d, entry);
 }
 
-void result_copies_sweep_soon(struct director *d)
-{
-	d->result_copies->sweep_us = d->result_copies->next_sweep_us;
-}
-
 void result_copies_worker_attached(struct director *d)
 {
 	if (d->result_copies->audit_us != UINT64_MAX) /* otherwise there are no records */
-		result_copies_sweep_soon(d);
+		copy_records_sweep_soon(d);
 }
+
+static void mark_dependents(struct director *d, const struct job_entry *entry)
+{
+	const struct array_state *array = job_index_parent_array(&d->jobs, entry);
+
+	dependency_index_job_ended(&d->jobs.inputs, entry->id);
+	if (array)
+		dependency_index_job_ended(&d->jobs.inputs, array->job);
+}
+
+void result_copies_apply(struct director *d, struct bytes record)
+{
+	struct result_copy copy;
+	const bool is_valid = result_copy_decode(record, &copy) == OK;
+	struct job_entry *entry = is_valid ? job_index_find(&d->jobs, copy.attempt.job) : NULL;
+
+	if (!entry || attempt_is_output(copy.attempt))
+		return;
+	mark_dependents(d, entry);
+	copy_records_note_in_entry(d, entry, &copy);
+	if (!d->serving) /* it may serve again, and then evaluates only the marked dependents */
+		return;
+	if (!copy.needed || copy.is_spare)
+		queue_if_needed(d, entry); /* a dependent may have come since it was staged */
+}
+
+/* --- Audits --- */
 
 void result_copies_audit_soon(struct director *d)
 {
@@ -299,7 +223,7 @@ void result_copies_audit_soon(struct director *d)
 
 	if (state->audit_us == UINT64_MAX)
 		return;
-	state->audit_us = min_u64(state->audit_us, state->next_sweep_us);
+	state->audit_us = min_u64(state->audit_us, copy_records_next_sweep_us(d));
 	state->is_audit_wanted = true;
 }
 
@@ -328,129 +252,6 @@ static bool awaits_audit(const struct director *d)
 	       txn_is_uncommitted(d, state->audit_token);
 }
 
-/* --- Records --- */
-
-static uint32_t token_slot(struct id job)
-{
-	return (uint32_t)(id_hash(job) % COPY_TOKEN_SLOTS);
-}
-
-static bool is_slot_staged(const struct director *d, uint32_t slot)
-{
-	return txn_is_uncommitted(d, d->result_copies->batch_tokens[slot]);
-}
-
-void result_copies_stage(struct director *d, const struct result_copy *copy)
-{
-	struct pending_batch *batch = pending_batches_current(&d->batches);
-
-	d->result_copies->batch_tokens[token_slot(copy->attempt.job)] = batch->token;
-	stage_put(d, batch, result_copy_key(copy->attempt),
-		  ENCODE_RECORD(d, result_copy_encode, copy));
-	schedule_audit(d);
-}
-
-static void mark_dependents(struct director *d, const struct job_entry *entry)
-{
-	const struct array_state *array = job_index_parent_array(&d->jobs, entry);
-
-	dependency_index_job_ended(&d->jobs.inputs, entry->id);
-	if (array)
-		dependency_index_job_ended(&d->jobs.inputs, array->job);
-}
-
-void result_copies_apply(struct director *d, struct bytes record)
-{
-	struct result_copy copy;
-	const bool is_valid = result_copy_decode(record, &copy) == OK;
-	struct job_entry *entry = is_valid ? job_index_find(&d->jobs, copy.attempt.job) : NULL;
-
-	if (!entry || attempt_is_output(copy.attempt))
-		return;
-	mark_dependents(d, entry);
-	copy_note_in_entry(d, entry, &copy);
-	if (!d->serving) /* it may serve again, and then evaluates only the marked dependents */
-		return;
-	if (!copy.needed || copy.is_spare)
-		queue_if_needed(d, entry); /* a dependent may have come since it was staged */
-}
-
-static void count_if_pinned(struct result_copies_state *state, const struct result_copy *copy)
-{
-	if (result_copy_is_pinned(copy)) {
-		state->pinned_bytes += copy->blob.size;
-		state->pinned_count++;
-	}
-}
-
-void result_copies_stage_outcome(struct director *d, const struct copy_task *task,
-				 const struct result_copy *copy)
-{
-	if (!result_copy_is_pinned(&task->copy))
-		count_if_pinned(d->result_copies, copy);
-	result_copies_stage(d, copy);
-}
-
-/* Delete the records of jobs that are gone, and release the copies that are no longer needed.
- * Returns the number of records. */
-static uint32_t sweep_records(struct director *d)
-{
-	struct result_copies_state *state = d->result_copies;
-	struct bytes key = state_key_prefix(STATE_RESULT_COPY), record, name;
-	struct result_copy copy = {0};
-	uint32_t count = 0;
-	bool complete = true, has_skipped = false;
-	bool was_staged[COPY_TOKEN_SLOTS]; /* before this sweep, which stages each record once */
-
-	for (uint32_t slot = 0; slot < COPY_TOKEN_SLOTS; slot++)
-		was_staged[slot] = is_slot_staged(d, slot);
-	state->pinned_bytes = state->pinned_count = 0;
-	for (; kv_next(d->map, key, &key, &record) == OK &&
-	       state_key_kind(key, &name) == STATE_RESULT_COPY;
-	     count++) {
-		const bool is_valid = result_copy_decode(record, &copy) == OK;
-		struct job_entry *entry =
-			is_valid ? job_index_find(&d->jobs, copy.attempt.job) : NULL;
-
-		if (entry)
-			copy_note_in_entry(d, entry, &copy); /* the index may have been rebuilt */
-		if (entry && outbox_has_space(d->outbox))    /* its worker may have been away */
-			keep_requests_send_interim(d, entry);
-		if (entry && !copy_is_due_for_release(d, entry, &copy)) {
-			count_if_pinned(state, &copy);
-			continue;
-		}
-		if (entry && was_staged[token_slot(entry->id)]) {
-			/* This record may be outdated, and must not overwrite its successor. */
-			count_if_pinned(state, &copy);
-			has_skipped = true;
-			continue;
-		}
-		complete = complete && txn_has_capacity(d) && outbox_has_space(d->outbox);
-		if (!complete)
-			continue;
-		state->release_token = pending_batches_current(&d->batches)->token;
-		if (entry && copy_stays_as_cache(d, &copy)) {
-			struct copy_task *outdated = find_task(state, copy.attempt);
-
-			if (outdated) /* its outcome would be based on the earlier record */
-				*outdated = state->tasks[--state->task_count];
-			copy.needed = copy.is_spare = false;
-			result_copies_stage(d, &copy);
-		} else {
-			if (entry)
-				state->batch_tokens[token_slot(entry->id)] = state->release_token;
-			pending_batch_delete(&d->batches, pending_batches_current(&d->batches),
-					     key);
-		}
-	}
-	state->next_sweep_us = d->now_us + SHORT_PAUSE_US + count * SHORT_PAUSE_PER_COPY_US;
-	state->sweep_us = complete && !has_skipped ? UINT64_MAX : state->next_sweep_us;
-	if (state->sweep_us == UINT64_MAX)
-		state->swept_us = d->now_us;
-	return count;
-}
-
 /* output_moves.h has pinned it. spare_copies.h checks those that it pins. */
 static bool is_moved_output(const struct result_copy *copy)
 {
@@ -473,7 +274,7 @@ static void begin_audit(struct director *d)
 {
 	struct result_copies_state *state = d->result_copies;
 	const struct job_order *order = &d->jobs.order;
-	const uint32_t record_count = sweep_records(d);
+	const uint32_t record_count = copy_records_sweep(d);
 	uint32_t unreleased_count = 0;
 
 	state->is_audit_wanted = false;
@@ -514,7 +315,7 @@ static void add_task(struct director *d, const struct copy_task *task, struct co
 		return;
 	}
 	copy_backlog_add(&state->backlog, task->copy.worker, item);
-	schedule_audit(d); /* which drops the repetitions */
+	result_copies_schedule_audit(d); /* which drops the repetitions */
 }
 
 /* Tasks that were queued together share one count of the usage. A first try has its own full wait. */
@@ -563,7 +364,7 @@ static void start_output_task(struct director *d, struct copy_item item)
 	struct copy_task task = result_copies_make_task(d, &job, output, id_none);
 
 	task.origin = item.origin;
-	if (is_moved_output(&task.copy) && copy_is_kept(d, entry, &task.copy))
+	if (is_moved_output(&task.copy) && copy_records_is_kept(d, entry, &task.copy))
 		add_task(d, &task, item);
 }
 
@@ -596,7 +397,7 @@ static void start_source_tasks(struct director *d, struct copy_item item, bool i
 
 	if (item.kind == COPY_KIND_ONE_SOURCE && item.source < end)
 		end = item.source + 1;
-	schedule_audit(d);
+	result_copies_schedule_audit(d);
 	for (; item.source < end; item.source++) {
 		struct copy_task task =
 			task_for_source(d, &job, &sources[item.source], item.origin);
@@ -672,16 +473,16 @@ static void finish_task(struct director *d, const struct copy_task *task,
 	struct result_copies_state *state = d->result_copies;
 	struct job_entry *entry = job_index_find(&d->jobs, task->copy.attempt.job);
 
-	if (!entry || !copy_is_kept(d, entry, &task->copy))
+	if (!entry || !copy_records_is_kept(d, entry, &task->copy))
 		return;
 	const bool is_output = attempt_is_output(task->copy.attempt);
 	struct result_copy copy = copy_task_record(task, outcome);
 
-	copy.needed = is_output || !copy_is_evictable(entry);
+	copy.needed = is_output || !copy_records_is_evictable(entry);
 	copy.expires_us = task->copy.expires_us;
 	if (outcome->may_improve) {
 		push_copy(&state->delayed, copy.attempt, COPY_ORIGIN_REQUEST);
-		state->delayed_us = min_u64(state->delayed_us, d->now_us + SHORT_PAUSE_US);
+		state->delayed_us = min_u64(state->delayed_us, d->now_us + RETRY_PAUSE_US);
 	}
 	if (task->origin == COPY_ORIGIN_OUTDATED && copy_state_is_stored(copy.state))
 		push_copy(&state->audit, copy.attempt, COPY_ORIGIN_AUDIT);
@@ -689,7 +490,7 @@ static void finish_task(struct director *d, const struct copy_task *task,
 		follow_archive_outcome(d, entry, task, &copy);
 	if (copy.state == task->copy.state && task->copy.needed && !task->copy.is_spare)
 		return;
-	result_copies_stage_outcome(d, task, &copy);
+	copy_records_stage_outcome(d, task, &copy);
 	if (task->origin != COPY_ORIGIN_REQUEST)
 		state->audit_token = pending_batches_current(&d->batches)->token;
 }
@@ -701,12 +502,7 @@ static void finish_checkpoint_task(struct director *d, const struct copy_task *t
 	const struct pending_batch *newest = TAILQ_LAST_FAST(&d->batches.list, pending_batch, link);
 
 	if (newest && task->replaced.size > 0 && copy_state_is_stored(outcome->state))
-		d->result_copies->release_token = newest->token;
-}
-
-bool result_copies_may_stage(const struct director *d)
-{
-	return d->serving && txn_has_capacity(d) && !txn_is_blocked(d) && failover_may_commit(d);
+		copy_records_note_release(d, newest->token);
 }
 
 bool result_copies_retry_once(struct director *d, struct job_entry *entry, struct attempt attempt)
@@ -731,21 +527,19 @@ static void result_copies_turn(struct director *d)
 {
 	struct result_copies_state *state = d->result_copies;
 
-	if (!result_copies_may_stage(d))
+	if (!copy_records_may_stage(d))
 		return;
 	/* A routine audit does not restart a slow one, which would then never end. */
 	if (d->now_us >= state->audit_us && !state->is_audit_wanted && awaits_audit(d))
 		state->audit_us = d->now_us + AUDIT_PAUSE_US;
 	if (d->now_us >= state->audit_us)
 		begin_audit(d);
-	if (d->now_us >= state->sweep_us)
-		(void)sweep_records(d);
 	if (d->now_us < state->delayed_us)
 		return;
 	state->delayed_us = state->delayed.count == 0
 				    ? UINT64_MAX
-				    : d->now_us + SHORT_PAUSE_US +
-					      state->delayed.count * SHORT_PAUSE_PER_COPY_US;
+				    : d->now_us + RETRY_PAUSE_US +
+					      state->delayed.count * RETRY_PAUSE_PER_COPY_US;
 	if (has_audit_items(state))
 		return;
 	for (uint32_t i = 0; i < state->delayed.count; i++)
@@ -774,7 +568,7 @@ static bool can_start_task(const struct director *d)
 	const struct copy_stack *stack = next_stack(state);
 
 	return state->task_count < COPY_TASKS_MAX && stack->count > 0 &&
-	       !is_slot_staged(d, token_slot(stack->items[stack->count - 1].job));
+	       !copy_records_are_staged(d, stack->items[stack->count - 1].job);
 }
 
 /* An idle worker stays while an input is copied, and after a failure until the next audit is done. */
@@ -813,15 +607,6 @@ bool result_copies_may_need(const struct director *d, const struct worker_entry 
 	return d->now_us < worker->source_until_us || may_be_queued(d->result_copies, worker->id);
 }
 
-/* A task waits for one sweep only, because a busy cluster always has another due. */
-static bool is_release_pending(const struct director *d, const struct copy_task *task)
-{
-	const struct result_copies_state *state = d->result_copies;
-
-	return (state->sweep_us != UINT64_MAX && state->swept_us <= task->awaited_since_us) ||
-	       txn_is_uncommitted(d, state->release_token);
-}
-
 struct copy_outcome result_copies_run_task(struct director *d, struct copy_task *task,
 					   copy_lookup *lookup, void *context)
 {
@@ -831,9 +616,7 @@ struct copy_outcome result_copies_run_task(struct director *d, struct copy_task 
 	task->worker_removed = !worker || !worker->registered;
 	task->is_scheduler_down =
 		result_copy_is_pinned(&task->copy) && scheduler_records_any_down(d);
-	task->pinned_bytes = d->result_copies->pinned_bytes;
-	task->pinned_count = d->result_copies->pinned_count;
-	task->is_release_pending = is_release_pending(d, task);
+	copy_records_describe_usage(d, task);
 	return lookup(context, task);
 }
 
@@ -858,7 +641,7 @@ void result_copies_run_tasks(struct director *d, copy_lookup *lookup, void *cont
 	struct result_copies_state *state = d->result_copies;
 
 	for (uint32_t left = SWEEP_PER_TURN;
-	     left > 0 && can_start_task(d) && result_copies_may_stage(d); left--)
+	     left > 0 && can_start_task(d) && copy_records_may_stage(d); left--)
 		start_tasks(d, next_stack(state));
 	for (uint32_t i = state->task_count; d->serving && i-- > 0;) {
 		struct copy_task task = state->tasks[i];
@@ -895,11 +678,11 @@ uint64_t result_copies_deadline_us(const struct director *d)
 	/* The transfer of a dropped task ends only with a run that omits it. */
 	if (state->running_count > (d->serving ? state->task_count : 0))
 		return d->now_us;
-	if (!result_copies_may_stage(d))
+	if (!copy_records_may_stage(d))
 		return UINT64_MAX;
 	if (can_start_task(d))
 		return d->now_us;
-	return min_u64(state->audit_us, min_u64(state->sweep_us, state->delayed_us));
+	return min_u64(state->audit_us, state->delayed_us);
 }
 
 const struct director_module result_copies_module = {

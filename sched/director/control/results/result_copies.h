@@ -1,5 +1,5 @@
 /* Has the schedulers copy the result archives that file_need.h asks for, and keeps their records
- * (sched/job/records/result_copy.h) true. The transfer core moves the content.
+ * (copy_records.h) true. The transfer core moves the content.
  *
  * Nothing but the records is replicated: a new director begins with an audit, which confirms
  * or repairs every needed copy. So does a change among the schedulers. The audit also covers the
@@ -23,11 +23,10 @@ extern const struct director_module result_copies_module;
 
 /* Call when a scheduler comes or goes, or a batch has failed. */
 void result_copies_audit_soon(struct director *d);
-bool result_copies_may_stage(const struct director *d);
-void result_copies_stage(struct director *d, const struct result_copy *copy);
-/* The same, for the record that a task has led to. */
-void result_copies_stage_outcome(struct director *d, const struct copy_task *task,
-				 const struct result_copy *copy);
+/* Call when a record is staged. The routine audits stop while there are none. */
+void result_copies_schedule_audit(struct director *d);
+/* Does nothing if the attempt has no task. */
+void result_copies_drop_task(struct director *d, struct attempt attempt);
 /* For the archive, as it is recorded. */
 struct copy_task result_copies_make_task(const struct director *d, const struct job *job,
 					 struct attempt attempt, struct id worker);
@@ -35,8 +34,6 @@ struct copy_task result_copies_make_task(const struct director *d, const struct 
 struct copy_outcome result_copies_run_task(struct director *d, struct copy_task *task,
 					   copy_lookup *lookup, void *context);
 bool result_copies_is_on_director(const struct director *d, const struct result_copy *copy);
-/* Call when a copy may no longer be needed. */
-void result_copies_sweep_soon(struct director *d);
 void result_copies_worker_attached(struct director *d);
 void result_copies_job_committed(struct director *d, struct job_entry *entry);
 /* Copy the checkpoint of an attempt that has ended, or with CHECKPOINT_LATER_TRY the held one. */

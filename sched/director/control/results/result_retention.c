@@ -8,9 +8,9 @@
 #include "sched/api/results_reader.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/results/checkpoints.h"
+#include "sched/director/control/results/copy_records.h"
 #include "sched/director/control/results/job_directories.h"
 #include "sched/director/control/results/keep_requests.h"
-#include "sched/director/control/results/result_copies.h"
 #include "sched/director/control/results/result_quota.h"
 #include "sched/director/control/results/result_terms.h"
 #include "sched/director/control/results/result_usage.h"
@@ -485,7 +485,7 @@ void result_retention_notify(struct director *d, struct id job)
 	const struct array_state *array = job_index_as_array(&d->jobs, entry);
 
 	if (array || entry->has_copy || entry->replicate)
-		result_copies_sweep_soon(d);
+		copy_records_sweep_soon(d);
 	if (!array) {
 		notify_job(d, entry);
 	} else if (results_element_count(array) > NOTIFIED_ELEMENTS_MAX ||

@@ -6,6 +6,7 @@
 #include "sched/api/problem.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/results/copy_queue.h"
+#include "sched/director/control/results/copy_records.h"
 #include "sched/director/control/results/file_need.h"
 #include "sched/director/control/results/output_moves.h"
 #include "sched/director/control/results/result_copies.h"
@@ -265,12 +266,12 @@ static void finish_task(struct director *d, const struct job_entry *entry,
 	}
 	if (!task->copy.is_spare || copy.state != task->copy.state ||
 	    copy.needed != task->copy.needed)
-		result_copies_stage(d, &copy);
+		copy_records_stage(d, &copy);
 }
 
 static bool may_run(const struct director *d)
 {
-	return d->config.spare_room && result_copies_may_stage(d) &&
+	return d->config.spare_room && copy_records_may_stage(d) &&
 	       schema_upgrade_reached(d, SCHEMA_SPARE_COPIES);
 }
 

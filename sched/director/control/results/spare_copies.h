@@ -4,7 +4,7 @@
  * original. It yields to uploads, and never releases the original. While the worker is lost, the copy
  * is pinned. It becomes spare again once the worker has shown that it still has the original.
  *
- * Results that file_need() pins are left to result_copies.h, which also deletes the records. */
+ * Results that file_need() pins are left to result_copies.h. copy_records.h deletes the records. */
 #pragma once
 
 #include "sched/director/control/module.h"

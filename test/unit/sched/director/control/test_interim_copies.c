@@ -1,5 +1,6 @@
 /* The copy of a job's interim results, while the job's end is being committed. */
 #include "sched/director/control/context.h"
+#include "sched/director/control/results/copy_records.h"
 #include "sched/director/control/results/result_copies.h"
 #include "test/unit/sched/director_talk.h"
 
@@ -88,7 +89,7 @@ static struct world *world_with_interim_copy(struct id *job)
 
 static void sweep_and_commit(struct world *w)
 {
-	result_copies_sweep_soon(w->director[w->leader]);
+	copy_records_sweep_soon(w->director[w->leader]);
 	world_pass(w, 2 * SECOND);
 	world_release(w, STORE_GOOD);
 }
