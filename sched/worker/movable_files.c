@@ -18,62 +18,25 @@ static struct movable_file of_output(const struct stored_output *output)
 {
 	const bool exceeds_record = output->size[STREAM_OUT] > OUTPUT_TAIL_MAX ||
 				    output->size[STREAM_ERR] > OUTPUT_TAIL_MAX;
-	const bool stays_with_results =
-		output->has_needed_results && exceeds_record && !output->move->is_released;
+	/* Without a mark, it is cache once the archive beside it is. */
+	const bool is_needed =
+		output->is_needed || (output->has_needed_results && output->move->is_needed);
 	const uint64_t size = output->size[STREAM_OUT] + output->size[STREAM_ERR];
 
 	return (struct movable_file){
-		.kind = output->is_needed || stays_with_results ? MOVABLE_NEEDED_OUTPUT
-								: MOVABLE_CACHED_OUTPUT,
+		.kind = is_needed ? MOVABLE_NEEDED_OUTPUT : MOVABLE_CACHED_OUTPUT,
 		.attempt = attempt_output(output->attempt),
 		.ended_wall_us = output->ended_wall_us,
 		.bytes = output->is_lost ? output->disk_bytes : min_u64(size, output->disk_bytes),
 		.exceeds_record = exceeds_record,
-		.state = &output->move->state,
-		.is_released = &output->move->is_released};
+		.state = &output->move->state};
 }
 
-/* The queues that may have output of this kind. NULL after the last. */
-static const struct retained_outputs *queue_at(const struct spool *s, enum movable_kind kind,
-					       uint32_t index)
-{
-	if (index == 0)
-		return &s->needed;
-	if (kind == MOVABLE_NEEDED_OUTPUT)
-		return index == 1 ? &s->evictable.needed : NULL;
-	return index == 1 ? &s->evictable.held : evictable_outputs_queue(&s->evictable, index - 2);
-}
-
-static bool next_candidate(const struct spool *s, enum movable_kind kind, struct output_scan *scan,
-			   struct stored_output *out)
-{
-	const struct retained_outputs *queue;
-
-	while (scan->table_index < s->count) {
-		struct spool_entry *entry = s->entries[s->count - ++scan->table_index];
-
-		if (entry->state != SPOOL_ACKED && entry->state != SPOOL_LOST)
-			continue;
-		*out = stored_output_of_entry(entry);
-		return true;
-	}
-	for (; (queue = queue_at(s, kind, scan->queue)); scan->queue++, scan->queue_index = 0) {
-		const uint32_t count = retained_outputs_count(queue);
-
-		if (scan->queue_index == count)
-			continue;
-		*out = stored_output_of_retained(
-			retained_outputs_at(queue, count - ++scan->queue_index));
-		return true;
-	}
-	return false;
-}
-
-static bool next_output(const struct spool *s, enum movable_kind kind, struct output_scan *scan,
+static bool next_output(const struct spool *s, enum movable_kind kind, struct output_cursor *cursor,
 			struct movable_file *out)
 {
-	for (struct stored_output output; next_candidate(s, kind, scan, &output);) {
-		*out = of_output(&output);
+	while (stored_output_next(s, kind == MOVABLE_CACHED_OUTPUT, cursor)) {
+		*out = of_output(&cursor->output);
 		if (out->kind == kind && out->bytes > 0)
 			return true;
 	}
@@ -102,25 +65,13 @@ bool movable_next_unmoved(const struct spool *s, enum movable_kind last,
 	return false;
 }
 
-static bool find_output(struct spool *s, struct attempt attempt, struct stored_output *out)
-{
-	struct spool_entry *entry = spool_find(s, attempt);
-	const struct retained_output *retained = entry ? NULL : spool_find_retained(s, attempt);
-
-	if (entry)
-		*out = stored_output_of_entry(entry);
-	else if (retained)
-		*out = stored_output_of_retained(retained);
-	return entry || retained;
-}
-
 bool movable_find(struct spool *s, struct attempt attempt, struct movable_file *out)
 {
 	struct stored_output output;
 	struct needed_cursor held;
 
 	if (attempt_is_output(attempt)) {
-		if (!find_output(s, attempt_itself(attempt), &output))
+		if (!stored_output_find(s, attempt_itself(attempt), &output))
 			return false;
 		*out = of_output(&output);
 		return true;

@@ -7,7 +7,7 @@
 /* Each includes those before it, and they are visited in this order. */
 enum movable_kind {
 	MOVABLE_ARCHIVE,       /* needed results */
-	MOVABLE_NEEDED_OUTPUT, /* an array's, or beside needed results */
+	MOVABLE_NEEDED_OUTPUT, /* as far as the director has said */
 	MOVABLE_CACHED_OUTPUT,
 };
 
@@ -19,18 +19,12 @@ struct movable_file {
 	bool is_unpacked;
 	bool exceeds_record; /* it is output, and a stream is longer than the job's record keeps */
 	uint8_t *state;      /* enum move_state; borrowed from the spool */
-	bool *is_released;   /* likewise; NULL for an archive */
-};
-
-/* From the newest output to the oldest. */
-struct output_scan {
-	uint32_t table_index, queue, queue_index;
 };
 
 struct movable_cursor {
 	struct movable_file file;
 	struct needed_cursor archives;
-	struct output_scan needed_output, cached_output;
+	struct output_cursor needed_output, cached_output;
 };
 
 /* Advance a cursor that starts as zero. Returns false after the last file of the kind `last`. */

@@ -15,11 +15,10 @@
 /* The cause of a failure may have passed, and a copy may have been lost. */
 static void forget_states(struct worker *w)
 {
-	for (struct movable_cursor at = {0}; movable_next(&w->spool, MOVABLE_CACHED_OUTPUT, &at);) {
-		*at.file.state = MOVE_PENDING;
-		if (at.file.is_released)
-			*at.file.is_released = false;
-	}
+	for (struct needed_cursor held = {0}; needed_next(&w->spool, &held);)
+		held.results->move_state = MOVE_PENDING;
+	for (struct output_cursor at = {0}; stored_output_next(&w->spool, true, &at);)
+		*at.output.move = (struct output_move){.state = MOVE_PENDING};
 	w->moves.has_states = false;
 }
 
@@ -94,12 +93,11 @@ static void add_to_request(const struct worker *w, enum movable_kind last, bool 
 
 	while (moves->count < RESULT_MOVES_MAX && movable_next_unmoved(&w->spool, last, &at))
 		if ((*at.file.state == MOVE_PENDING) == takes_pending)
-			moves->items[moves->count++] = (struct result_move){
-				.attempt = at.file.attempt,
-				.state = *at.file.state,
-				.keep_s = remaining_keep_s(w, &at.file),
-				.bytes = at.file.bytes,
-				.is_needed_output = at.file.kind == MOVABLE_NEEDED_OUTPUT};
+			moves->items[moves->count++] =
+				(struct result_move){.attempt = at.file.attempt,
+						     .state = *at.file.state,
+						     .keep_s = remaining_keep_s(w, &at.file),
+						     .bytes = at.file.bytes};
 }
 
 uint64_t moves_deadline_us(const struct worker *w)
@@ -145,24 +143,25 @@ static bool has_been_unreachable_for_long(struct worker *w)
 /* Returns true if the move has ended with this answer. */
 static bool apply_state(struct worker *w, const struct result_move *move)
 {
+	const struct attempt attempt = attempt_itself(move->attempt);
+	struct stored_output output;
 	struct movable_file file;
 
-	if (move->is_released) {
-		needed_output_release(&w->spool, attempt_itself(move->attempt));
-		if (movable_find(&w->spool, move->attempt, &file) && file.is_released)
-			*file.is_released = true;
-	}
-	/* A failure stays, or requests that overlap would start retries without end. */
-	if (move->state == MOVE_PENDING && attempt_is_output(move->attempt))
-		return false;
+	/* Its next check may be minutes away. An answer about results may be older than the mark. */
+	if (attempt_is_output(move->attempt) && !move->is_output_needed)
+		needed_output_release(&w->spool, attempt);
 	if (!movable_find(&w->spool, move->attempt, &file) || *file.state == MOVE_DONE)
 		return false;
-	if (move->state == MOVE_PENDING && move_state_is_retried(*file.state))
+	/* A failure stays, or requests that overlap would start retries without end. */
+	if (move->state == MOVE_PENDING &&
+	    (attempt_is_output(move->attempt) || move_state_is_retried(*file.state)))
 		return false;
 	if (move->state == MOVE_UNREACHABLE && !has_been_unreachable_for_long(w))
 		return false;
 	const bool was_pending = *file.state == MOVE_PENDING;
 
+	if (move->state != MOVE_PENDING && stored_output_find(&w->spool, attempt, &output))
+		output.move->is_needed = move->is_output_needed;
 	/* The director knows of no archive, and so finds nothing to move. */
 	*file.state = (uint8_t)(file.is_unpacked ? MOVE_UNREADABLE : move->state);
 	if (*file.state == MOVE_DONE)

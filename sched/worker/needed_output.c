@@ -32,7 +32,7 @@ void needed_output_release(struct spool *s, struct attempt attempt)
 		s->needed.items[found - s->needed.items].is_needed = false;
 }
 
-struct stored_output stored_output_of_entry(struct spool_entry *entry)
+static struct stored_output stored_output_of_entry(struct spool_entry *entry)
 {
 	return (struct stored_output){.attempt = entry->attempt,
 				      .ended_wall_us = entry->ended_wall_us,
@@ -45,7 +45,7 @@ struct stored_output stored_output_of_entry(struct spool_entry *entry)
 				      .move = &entry->output_move};
 }
 
-struct stored_output stored_output_of_retained(const struct retained_output *output)
+static struct stored_output stored_output_of_retained(const struct retained_output *output)
 {
 	return (struct stored_output){.attempt = output->attempt,
 				      .ended_wall_us = output->ended_wall_us,
@@ -58,32 +58,62 @@ struct stored_output stored_output_of_retained(const struct retained_output *out
 				      .move = (struct output_move *)&output->output_move};
 }
 
-static bool next_in_queue(const struct retained_outputs *queue, uint32_t *index,
-			  struct output_cursor *cursor)
+bool stored_output_find(struct spool *s, struct attempt attempt, struct stored_output *out)
 {
-	while (*index < retained_outputs_count(queue)) {
-		const struct retained_output *output = retained_outputs_at(queue, (*index)++);
+	struct spool_entry *entry = spool_find(s, attempt);
+	const struct retained_output *retained = entry ? NULL : spool_find_retained(s, attempt);
 
-		if (!output->is_needed)
+	if (entry)
+		*out = stored_output_of_entry(entry);
+	else if (retained)
+		*out = stored_output_of_retained(retained);
+	return entry || retained;
+}
+
+/* NULL after the last. */
+static const struct retained_outputs *queue_at(const struct spool *s, bool with_cache,
+					       uint32_t index)
+{
+	if (index == 0)
+		return &s->needed;
+	if (index == 1)
+		return &s->evictable.needed;
+	if (!with_cache)
+		return NULL;
+	return index == 2 ? &s->evictable.held : evictable_outputs_queue(&s->evictable, index - 3);
+}
+
+bool stored_output_next(const struct spool *s, bool with_cache, struct output_cursor *cursor)
+{
+	const struct retained_outputs *queue;
+
+	while (cursor->table_index < s->count) {
+		struct spool_entry *entry = s->entries[s->count - ++cursor->table_index];
+
+		if (entry->state != SPOOL_ACKED && entry->state != SPOOL_LOST)
 			continue;
-		cursor->output = stored_output_of_retained(output);
+		cursor->output = stored_output_of_entry(entry);
 		return true;
+	}
+	for (; (queue = queue_at(s, with_cache, cursor->queue)); cursor->queue++) {
+		const uint32_t count = retained_outputs_count(queue);
+
+		if (cursor->queue_index < count) {
+			const uint32_t i = cursor->queue_index++;
+
+			cursor->output = stored_output_of_retained(
+				retained_outputs_at(queue, with_cache ? count - 1 - i : i));
+			return true;
+		}
+		cursor->queue_index = 0;
 	}
 	return false;
 }
 
 bool needed_output_next(const struct spool *s, struct output_cursor *cursor)
 {
-	if (next_in_queue(&s->evictable.needed, &cursor->queue_index, cursor) ||
-	    next_in_queue(&s->needed, &cursor->needed_index, cursor))
-		return true;
-	while (cursor->table_index < s->count) {
-		struct spool_entry *entry = s->entries[cursor->table_index++];
-
-		if (!entry->is_output_needed)
-			continue;
-		cursor->output = stored_output_of_entry(entry);
-		return true;
-	}
+	while (stored_output_next(s, false, cursor))
+		if (cursor->output.is_needed)
+			return true;
 	return false;
 }

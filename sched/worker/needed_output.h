@@ -1,4 +1,4 @@
-/* Output that the director needs (sched/director/control/results/unread_output.h). No limit evicts it.
+/* Output that the director needs (sched/director/control/results/file_need.h). No limit evicts it.
  *
  * The acknowledgement of an attempt's end says so, and the status file records it. A release is not
  * recorded: a restarted agent asks again (result_checks.h). */
@@ -22,13 +22,16 @@ struct stored_output {
 	struct output_move *move; /* borrowed from the spool */
 };
 
-struct stored_output stored_output_of_entry(struct spool_entry *entry);
-struct stored_output stored_output_of_retained(const struct retained_output *output);
+bool stored_output_find(struct spool *s, struct attempt attempt, struct stored_output *out);
 
 struct output_cursor {
-	uint32_t queue_index, needed_index, table_index; /* of the next candidates */
+	uint32_t table_index, queue, queue_index; /* of the next candidate */
 	struct stored_output output;
 };
 
-/* Advance a cursor that starts as zero. Returns false after the last. */
+/* Advance a cursor that starts as zero. Returns false after the last. Without `with_cache`, it skips the
+ * queues that have only cache, and takes the others from their oldest, which is the cheapest to release.
+ * Otherwise the newest comes first, because there may be no time or room to copy all. */
+bool stored_output_next(const struct spool *s, bool with_cache, struct output_cursor *cursor);
+/* The same for that which `is_needed`. */
 bool needed_output_next(const struct spool *s, struct output_cursor *cursor);

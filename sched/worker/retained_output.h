@@ -33,8 +33,8 @@ static inline bool stored_result_is_needed(const struct stored_result *result)
 
 /* Of an attempt's output, in memory only (movable_files.h). */
 struct output_move {
-	uint8_t state;    /* enum move_state */
-	bool is_released; /* the director has called it cache, in this round */
+	uint8_t state;  /* enum move_state */
+	bool is_needed; /* as the director has answered in this round, for it or its archive */
 };
 
 struct retained_output {

@@ -222,9 +222,10 @@ static void copy_results_size(struct job_entry *entry, const struct job *job)
 	    result_sources_have_stand_in(job))
 		bytes = 1;
 	entry->results_kib = job_is_array(job) || job->is_step_view ? 0 : round_up_to_kib(bytes);
+	entry->output_kib =
+		entry->results_kib > 0 ? round_up_to_kib(job->out_size + job->err_size) : 0;
 	if (entry->results_kib == 0)
 		return;
-	entry->output_kib = round_up_to_kib(job->out_size + job->err_size);
 	entry->has_scattered_results = result_sources_list(job, sources) != 1 ||
 				       !id_equal(sources[0].worker, entry->worker_id);
 }

@@ -9,7 +9,7 @@ CODEC_TABLE(result_move, result_move,
 	    FIELD_U32(keep_s),
 	    FIELD_ENUM(state, MOVE_STATE_COUNT),
 	    FIELDS_IF_SET(FIELD_U64(bytes)),
-	    FIELDS_IF_SET(FIELD_BOOL(is_needed_output), FIELD_BOOL(is_released)));
+	    FIELDS_IF_SET(FIELD_BOOL(is_output_needed)));
 
 CODEC(result_moves,
       FIELDS_FENCE(fence),

@@ -5,7 +5,8 @@
  *     director --FRAME_MOVE_STATES--------> worker       the same list, with the state of each
  *
  * A worker that leaves begins by itself, and also offers its other output, as cache. An attempt stands
- * for its results, or with ATTEMPT_OUTPUT for its output. The copies are those of
+ * for its results, or with ATTEMPT_OUTPUT for its output. The worker never decides that output is needed:
+ * an acknowledgement says so, or the answer about the results beside it. The copies are those of
  * sched/job/records/result_copy.h. */
 #pragma once
 
@@ -50,8 +51,7 @@ struct result_move {
 	uint32_t keep_s;       /* how much longer the worker would keep them */
 	enum move_state state; /* in a request, the last that the worker was told */
 	uint64_t bytes;        /* in a request: about the size of the copy */
-	bool is_needed_output; /* in a request: as far as the worker knows */
-	bool is_released;      /* in the answer to that: it is cache by now */
+	bool is_output_needed; /* in an answer, also in that about the attempt's results */
 };
 
 struct result_moves {

@@ -6,6 +6,8 @@
 #include "sched/director/control/results/output_terms.h"
 #include "sched/director/control/results/result_terms.h"
 #include "sched/director/control/role/schema_upgrade.h"
+#include "sched/director/control/txn.h"
+#include "sched/job/records/result_sources.h"
 
 /* The copy for a dependent or a drain stays pinned for as long as the results are needed, because
  * their worker may have left since. */
@@ -99,6 +101,15 @@ static bool stays_with_results(const struct director *d, const struct job_entry 
 	return entry->output_kib > OUTPUT_TAIL_MAX / 1024 && need_of_results(d, entry).for_owner;
 }
 
+/* The last attempt has printed it, but an earlier one has saved the results. */
+static bool stays_without_archive(const struct director *d, const struct job_entry *entry)
+{
+	struct job job;
+
+	return stays_with_results(d, entry) && txn_read_job(d, entry, &job) == OK &&
+	       result_sources_have_stand_in(&job);
+}
+
 static struct file_need need_of_output(const struct director *d, const struct job_entry *entry,
 				       bool is_needed)
 {
@@ -124,6 +135,10 @@ struct file_need file_need(const struct director *d, const struct job_entry *ent
 	case FILE_OUTPUT:
 		return need_of_output(
 			d, entry, output_terms_is_needed(d, entry) || stays_with_results(d, entry));
+	case FILE_MARKED_OUTPUT:
+		return need_of_output(d, entry,
+				      output_terms_is_needed(d, entry) ||
+					      stays_without_archive(d, entry));
 	}
 	return (struct file_need){.verdict = FILE_NEEDED};
 }

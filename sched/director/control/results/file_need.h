@@ -14,7 +14,10 @@ enum file_kind {
 	FILE_UNPACKED,      /* the directory of an attempt whose results could not be packed */
 	FILE_CHECKPOINT,    /* the latest checkpoint */
 	FILE_UNREAD_OUTPUT, /* what an element has printed; see unread_output.h */
-	FILE_OUTPUT, /* that, or what a worker keeps beside the results of a job with one step */
+	FILE_OUTPUT,        /* that, or the output of a job with one step and unfetched results */
+	/* The part of FILE_OUTPUT that an acknowledgement has the worker mark, which costs a sync. The
+	 * rest lies beside a needed archive, which keeps it there. */
+	FILE_MARKED_OUTPUT,
 };
 
 enum file_verdict {

@@ -151,14 +151,6 @@ enum move_state output_moves_advance(struct director *d, const struct result_mov
 	return queue_move(d, move, task);
 }
 
-bool output_moves_releases(const struct director *d, const struct result_move *move)
-{
-	const struct job_entry *entry = job_index_find(&d->jobs, move->attempt.job);
-
-	return move->is_needed_output && entry && job_entry_is_committed(entry) &&
-	       !file_is_needed(d, entry, FILE_OUTPUT);
-}
-
 /* --- Tasks --- */
 
 static void finish_move(struct director *d, struct output_move_task *move,

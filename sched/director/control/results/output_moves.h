@@ -15,8 +15,6 @@ extern const struct director_module output_moves_module;
 /* Begin the move, or tell how it stands. */
 enum move_state output_moves_advance(struct director *d, const struct result_move *move,
 				     struct id worker);
-/* Whether the worker takes output for needed that no longer is. Its next check may be minutes away. */
-bool output_moves_releases(const struct director *d, const struct result_move *move);
 bool output_moves_include(const struct director *d, struct attempt attempt);
 /* See director_copy_results(). */
 void output_moves_run_tasks(struct director *d, copy_lookup *lookup, void *context);

@@ -3,6 +3,7 @@
 
 #include "sched/director/control/context.h"
 #include "sched/director/control/results/checkpoints.h"
+#include "sched/director/control/results/file_need.h"
 #include "sched/director/control/results/output_moves.h"
 #include "sched/director/control/results/result_copies.h"
 #include "sched/director/control/results/result_retention.h"
@@ -128,6 +129,14 @@ static enum move_state advance(struct director *d, const struct result_move *mov
 	return state == MOVE_DONE ? move_checkpoint(d, move) : state;
 }
 
+/* A move of results ends only while its job is committed, so that answer is certain. */
+static bool may_need_output(const struct director *d, struct id job)
+{
+	const struct job_entry *entry = job_index_find(&d->jobs, job);
+
+	return entry && (!job_entry_is_committed(entry) || file_is_needed(d, entry, FILE_OUTPUT));
+}
+
 /* The outcome of a retry in an earlier round must not pass for that of a new one. */
 static void forget_retries(struct director *d)
 {
@@ -164,7 +173,7 @@ void result_moves_handle_request(struct director *d, const struct event *event)
 
 	for (uint32_t i = 0; i < moves.count; i++) {
 		moves.items[i].state = advance(d, &moves.items[i], worker);
-		moves.items[i].is_released = output_moves_releases(d, &moves.items[i]);
+		moves.items[i].is_output_needed = may_need_output(d, moves.items[i].attempt.job);
 		is_pending |= moves.items[i].state == MOVE_PENDING;
 	}
 	/* A leave waits for as long as it hears that moves are pending. */

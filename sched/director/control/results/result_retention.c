@@ -349,7 +349,7 @@ static enum result_state check_output(const struct director *d, const struct res
 		return check->state;
 	const bool is_replaced = !entry->has_steps && check->attempt.number < entry->attempt;
 
-	return !is_replaced && file_is_needed(d, entry, FILE_UNREAD_OUTPUT) ? check->state
+	return !is_replaced && file_is_needed(d, entry, FILE_MARKED_OUTPUT) ? check->state
 									    : RESULT_CACHE;
 }
 

@@ -83,7 +83,7 @@ static void acknowledge(struct director *d, const struct peer *peer, struct atte
 						     is_cancelled(d, attempt.job),
 				 .may_need_checkpoint = checkpoints_may_be_evicted(d, attempt),
 				 .keep_output =
-					 entry && file_is_needed(d, entry, FILE_UNREAD_OUTPUT)};
+					 entry && file_is_needed(d, entry, FILE_MARKED_OUTPUT)};
 
 	outbox_frame(d->outbox, peer, PURPOSE_RPC, FRAME_REPORT_ACK, 0,
 		     ENCODE_BODY(d, report_ack_encode, &ack));
