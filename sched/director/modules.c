@@ -170,7 +170,6 @@ static const struct row {
 	{&failover_module, TURN_ALWAYS, 260},
 	{&commit_pauses_module, TURN_SERVING, NO_RANK},
 	{&result_copies_module, TURN_ALWAYS, 200},
-	{&copy_records_module, TURN_SERVING, 201},
 	{&spare_copies_module, TURN_SERVING, 205},
 	{&output_moves_module, TURN_SERVING, 206},
 
@@ -221,6 +220,7 @@ static const struct row {
 	{&line_records_module, TURN_NEVER, NO_RANK},
 	{&job_events_module, TURN_NEVER, NO_RANK},
 	{&reservations_module, TURN_NEVER, NO_RANK},
+	{&copy_records_module, TURN_NEVER, 201},
 	{&result_quota_module, TURN_NEVER, 320},
 	{&result_retention_module, TURN_NEVER, NO_RANK},
 	{&stamps_module, TURN_NEVER, NO_RANK},

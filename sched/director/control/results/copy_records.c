@@ -4,7 +4,6 @@
 #include "sched/director/control/context.h"
 #include "sched/director/control/results/file_need.h"
 #include "sched/director/control/results/keep_requests.h"
-#include "sched/director/control/results/result_copies.h"
 #include "sched/director/control/role/failover.h"
 #include "sched/director/control/txn.h"
 #include "sched/job/records/output_sources.h"
@@ -12,8 +11,10 @@
 /* The pause grows with the number of records, so that the sweeps' share of the CPU does not. */
 #define PAUSE_US          UINT64_C(1000000)
 #define PAUSE_PER_COPY_US UINT64_C(200)
+/* Measuring the room visits every stored file. */
+#define ROOM_VALID_US    SECOND_US
 
-#define COPY_TOKEN_SLOTS  256u
+#define COPY_TOKEN_SLOTS 256u
 
 struct copy_records_state {
 	uint64_t sweep_us;      /* UINT64_MAX if there is no need */
@@ -22,6 +23,7 @@ struct copy_records_state {
 	uint64_t release_token; /* of the last batch that releases a copy or a checkpoint */
 	uint64_t pinned_bytes;
 	uint32_t pinned_count;
+	uint64_t room_bytes, room_valid_until_us;
 	uint64_t batch_tokens[COPY_TOKEN_SLOTS]; /* of the last staged record, by job hash */
 };
 
@@ -144,7 +146,6 @@ void copy_records_stage(struct director *d, const struct result_copy *copy)
 	d->copy_records->batch_tokens[token_slot(copy->attempt.job)] = batch->token;
 	stage_put(d, batch, result_copy_key(copy->attempt),
 		  ENCODE_RECORD(d, result_copy_encode, copy));
-	result_copies_schedule_audit(d);
 }
 
 bool copy_records_are_staged(const struct director *d, struct id job)
@@ -189,9 +190,23 @@ void copy_records_describe_usage(const struct director *d, struct copy_task *tas
 	task->is_release_pending = is_release_pending(d, task);
 }
 
+bool copy_records_take_spare_room(struct director *d, uint64_t bytes)
+{
+	struct copy_records_state *state = d->copy_records;
+
+	if (d->now_us >= state->room_valid_until_us) {
+		state->room_bytes = d->config.spare_room(d->config.context);
+		state->room_valid_until_us = d->now_us + ROOM_VALID_US;
+	}
+	if (bytes >= state->room_bytes)
+		return false;
+	state->room_bytes -= bytes;
+	return true;
+}
+
 /* --- The sweep --- */
 
-uint32_t copy_records_sweep(struct director *d)
+uint32_t copy_records_sweep(struct director *d, copy_release_handler *on_release)
 {
 	struct copy_records_state *state = d->copy_records;
 	struct bytes key = state_key_prefix(STATE_RESULT_COPY), record, name;
@@ -230,8 +245,7 @@ uint32_t copy_records_sweep(struct director *d)
 			continue;
 		state->release_token = pending_batches_current(&d->batches)->token;
 		if (entry && copy_stays_as_cache(d, &copy)) {
-			/* Its outcome would be based on the earlier record. */
-			result_copies_drop_task(d, copy.attempt);
+			on_release(d, copy.attempt);
 			copy.needed = copy.is_spare = false;
 			copy_records_stage(d, &copy);
 		} else {
@@ -258,26 +272,18 @@ uint64_t copy_records_next_sweep_us(const struct director *d)
 	return d->copy_records->next_sweep_us;
 }
 
-static uint64_t copy_records_deadline_us(const struct director *d)
+uint64_t copy_records_sweep_due_us(const struct director *d)
 {
-	return copy_records_may_stage(d) ? d->copy_records->sweep_us : UINT64_MAX;
-}
-
-static void copy_records_turn(struct director *d)
-{
-	if (d->now_us >= copy_records_deadline_us(d))
-		(void)copy_records_sweep(d);
+	return d->copy_records->sweep_us;
 }
 
 static void copy_records_start(struct director *d)
 {
-	d->copy_records->release_token = 0;
+	d->copy_records->release_token = d->copy_records->room_valid_until_us = 0;
 	d->copy_records->sweep_us = UINT64_MAX;
 }
 
 const struct director_module copy_records_module = {
 	.state = MODULE_STATE(copy_records),
 	.start = copy_records_start,
-	.turn = copy_records_turn,
-	.deadline_us = copy_records_deadline_us,
 };

@@ -32,11 +32,18 @@ bool copy_records_are_staged(const struct director *d, struct id job);
 void copy_records_note_release(struct director *d, uint64_t batch_token);
 /* Tell the task what the pinned copies take, and whether that is about to fall. */
 void copy_records_describe_usage(const struct director *d, struct copy_task *task);
+/* Returns false if a copy that yields to uploads does not fit. Otherwise its room is taken. */
+bool copy_records_take_spare_room(struct director *d, uint64_t bytes);
+
+/* The copy stays as cache from now on. */
+typedef void copy_release_handler(struct director *d, struct attempt attempt);
 
 /* Delete the records of jobs that are gone, and release the copies that are no longer needed.
  * Returns the number of records. */
-uint32_t copy_records_sweep(struct director *d);
+uint32_t copy_records_sweep(struct director *d, copy_release_handler *on_release);
 /* Call when a copy may no longer be needed. */
 void copy_records_sweep_soon(struct director *d);
+/* UINT64_MAX unless a sweep is wanted. */
+uint64_t copy_records_sweep_due_us(const struct director *d);
 /* The earliest time for another sweep. */
 uint64_t copy_records_next_sweep_us(const struct director *d);

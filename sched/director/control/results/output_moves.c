@@ -10,7 +10,6 @@
 #include "sched/director/control/results/copy_records.h"
 #include "sched/director/control/results/file_need.h"
 #include "sched/director/control/results/result_copies.h"
-#include "sched/director/control/results/spare_copies.h"
 #include "sched/director/control/role/schema_upgrade.h"
 #include "sched/director/control/txn.h"
 #include "sched/job/records/output_sources.h"
@@ -103,7 +102,7 @@ static enum move_state queue_move(struct director *d, const struct result_move *
 
 	if (state->count >= share_of(&task, MOVES_MAX))
 		return MOVE_PENDING;
-	if (task.spare_action == SPARE_MAKE && !spare_copies_take_room(d, move->bytes))
+	if (task.spare_action == SPARE_MAKE && !copy_records_take_spare_room(d, move->bytes))
 		return MOVE_NO_QUOTA;
 	GROW(state->moves, state->capacity, state->count + 1, 16);
 	state->moves[state->count++] = (struct output_move_task){

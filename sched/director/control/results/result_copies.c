@@ -91,7 +91,7 @@ static void result_copies_start(struct director *d)
 
 /* --- Queueing --- */
 
-void result_copies_schedule_audit(struct director *d)
+static void schedule_audit(struct director *d)
 {
 	if (d->result_copies->audit_us == UINT64_MAX)
 		d->result_copies->audit_us = d->now_us + AUDIT_PAUSE_US;
@@ -131,7 +131,8 @@ static struct copy_task *find_task(const struct result_copies_state *state, stru
 	return copy_tasks_find(state->tasks, state->task_count, attempt);
 }
 
-void result_copies_drop_task(struct director *d, struct attempt attempt)
+/* For a copy that is released. The task's outcome would be based on the earlier record. */
+static void drop_task(struct director *d, struct attempt attempt)
 {
 	struct result_copies_state *state = d->result_copies;
 	struct copy_task *task = find_task(state, attempt);
@@ -159,7 +160,7 @@ void result_copies_job_committed(struct director *d, struct job_entry *entry)
 	if (checkpoints_need_pin(d, entry))
 		result_copies_queue_checkpoint(d, entry, CHECKPOINT_LATER_TRY);
 	if (entry->has_checkpoint_holder || (entry->has_checkpoint && entry->ended))
-		result_copies_schedule_audit(d);
+		schedule_audit(d);
 	if (!entry->has_inputs || job_index_parent_array(&d->jobs, entry))
 		return;
 	if (entry->ended)
@@ -205,6 +206,8 @@ void result_copies_apply(struct director *d, struct bytes record)
 	const bool is_valid = result_copy_decode(record, &copy) == OK;
 	struct job_entry *entry = is_valid ? job_index_find(&d->jobs, copy.attempt.job) : NULL;
 
+	if (d->serving)
+		schedule_audit(d);
 	if (!entry || attempt_is_output(copy.attempt))
 		return;
 	mark_dependents(d, entry);
@@ -274,7 +277,7 @@ static void begin_audit(struct director *d)
 {
 	struct result_copies_state *state = d->result_copies;
 	const struct job_order *order = &d->jobs.order;
-	const uint32_t record_count = copy_records_sweep(d);
+	const uint32_t record_count = copy_records_sweep(d, drop_task);
 	uint32_t unreleased_count = 0;
 
 	state->is_audit_wanted = false;
@@ -315,7 +318,7 @@ static void add_task(struct director *d, const struct copy_task *task, struct co
 		return;
 	}
 	copy_backlog_add(&state->backlog, task->copy.worker, item);
-	result_copies_schedule_audit(d); /* which drops the repetitions */
+	schedule_audit(d); /* which drops the repetitions */
 }
 
 /* Tasks that were queued together share one count of the usage. A first try has its own full wait. */
@@ -397,7 +400,7 @@ static void start_source_tasks(struct director *d, struct copy_item item, bool i
 
 	if (item.kind == COPY_KIND_ONE_SOURCE && item.source < end)
 		end = item.source + 1;
-	result_copies_schedule_audit(d);
+	schedule_audit(d);
 	for (; item.source < end; item.source++) {
 		struct copy_task task =
 			task_for_source(d, &job, &sources[item.source], item.origin);
@@ -534,6 +537,8 @@ static void result_copies_turn(struct director *d)
 		state->audit_us = d->now_us + AUDIT_PAUSE_US;
 	if (d->now_us >= state->audit_us)
 		begin_audit(d);
+	if (d->now_us >= copy_records_sweep_due_us(d))
+		(void)copy_records_sweep(d, drop_task);
 	if (d->now_us < state->delayed_us)
 		return;
 	state->delayed_us = state->delayed.count == 0
@@ -682,7 +687,7 @@ uint64_t result_copies_deadline_us(const struct director *d)
 		return UINT64_MAX;
 	if (can_start_task(d))
 		return d->now_us;
-	return min_u64(state->audit_us, state->delayed_us);
+	return min_u64(state->audit_us, min_u64(copy_records_sweep_due_us(d), state->delayed_us));
 }
 
 const struct director_module result_copies_module = {

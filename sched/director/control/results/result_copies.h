@@ -23,10 +23,6 @@ extern const struct director_module result_copies_module;
 
 /* Call when a scheduler comes or goes, or a batch has failed. */
 void result_copies_audit_soon(struct director *d);
-/* Call when a record is staged. The routine audits stop while there are none. */
-void result_copies_schedule_audit(struct director *d);
-/* Does nothing if the attempt has no task. */
-void result_copies_drop_task(struct director *d, struct attempt attempt);
 /* For the archive, as it is recorded. */
 struct copy_task result_copies_make_task(const struct director *d, const struct job *job,
 					 struct attempt attempt, struct id worker);

@@ -21,8 +21,6 @@
 /* The pause grows with the number of results, so that the passes' share of the CPU does not. */
 #define PAUSE_US            (15 * SECOND_US)
 #define PAUSE_PER_RESULT_US 500u
-/* Measuring the room visits every stored file. */
-#define ROOM_VALID_US SECOND_US
 
 struct pass {
 	bool is_running;
@@ -41,7 +39,6 @@ struct spare_copies_state {
 	uint32_t single_count; /* of the last complete pass */
 	struct copy_task tasks[TASKS_MAX];
 	uint32_t task_count;
-	uint64_t room_bytes, room_valid_until_us;
 };
 
 static bool is_wanted(const struct director *d, const struct job_entry *entry, enum file_kind kind)
@@ -87,20 +84,6 @@ void spare_copies_check_soon(struct director *d)
 void spare_copies_recheck(struct director *d)
 {
 	d->spare_copies->next_pass_rechecks = true;
-}
-
-bool spare_copies_take_room(struct director *d, uint64_t bytes)
-{
-	struct spare_copies_state *state = d->spare_copies;
-
-	if (d->now_us >= state->room_valid_until_us) {
-		state->room_bytes = d->config.spare_room(d->config.context);
-		state->room_valid_until_us = d->now_us + ROOM_VALID_US;
-	}
-	if (bytes >= state->room_bytes)
-		return false;
-	state->room_bytes -= bytes;
-	return true;
 }
 
 /* --- One archive --- */
@@ -157,7 +140,7 @@ static enum spare_action choose_action(struct director *d, const struct job *job
 			: job->results.bytes;
 
 	if (result_copies_is_on_director(d, copy) ||
-	    (!pass->has_failed_disk && spare_copies_take_room(d, bytes)))
+	    (!pass->has_failed_disk && copy_records_take_spare_room(d, bytes)))
 		return SPARE_MAKE;
 	pass->single_count++;
 	return SPARE_NONE;

@@ -18,8 +18,6 @@ void spare_copies_job_committed(struct director *d, const struct job_entry *entr
 void spare_copies_check_soon(struct director *d);
 /* Call when a scheduler comes or goes. */
 void spare_copies_recheck(struct director *d);
-/* Returns false if a copy that yields to uploads does not fit. Otherwise its room is taken. */
-bool spare_copies_take_room(struct director *d, uint64_t bytes);
 /* See director_copy_results(). */
 void spare_copies_run_tasks(struct director *d, copy_lookup *lookup, void *context);
 void spare_copies_list_problems(const struct director *d, struct problem_list *list);
