@@ -74,6 +74,7 @@ static int open_file(const struct download_stage *stage, const char *name, int f
 	return openat(stage->directory_fd, name, flags | O_NOFOLLOW | O_CLOEXEC, 0600);
 }
 
+/* Leaves the index's offset after its last readable record. */
 static bool open_files(struct download_stage *stage, int flags, bool *has_whole_index)
 {
 	AUTO_BUFFER records = BUFFER_INIT(INDEX_SIZE_MAX);
@@ -81,8 +82,12 @@ static bool open_files(struct download_stage *stage, int flags, bool *has_whole_
 	stage->index_fd = open_file(stage, INDEX_FILE, flags);
 	if (stage->index_fd < 0 || !fd_read_all(stage->index_fd, &records))
 		return false;
-	*has_whole_index = staged_index_read(&stage->index, buffer_bytes(&records)) == records.len;
-	stage->archives_fd = open_file(stage, STAGE_ARCHIVES_FILE, flags);
+	const size_t size = staged_index_read(&stage->index, buffer_bytes(&records));
+
+	*has_whole_index = size == records.len;
+	if (lseek(stage->index_fd, (off_t)size, SEEK_SET) < 0)
+		return false;
+	stage->archives_fd = open_file(stage, STAGE_ARCHIVES_FILE, flags | O_APPEND);
 	return stage->archives_fd >= 0;
 }
 
@@ -126,6 +131,7 @@ static bool sync_names(const struct download_stage *stage)
 static bool prepare_for_writing(struct download_stage *stage)
 {
 	bool has_whole_index;
+	struct stat st;
 
 	if (mkdir(stage->path, 0700) != 0 && errno != EEXIST)
 		return false;
@@ -134,14 +140,14 @@ static bool prepare_for_writing(struct download_stage *stage)
 	/* Without support for locks, there is one writer nearly always. */
 	if (flock(stage->directory_fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK)
 		return false;
-	if (!write_ignore_files(stage) ||
-	    !open_files(stage, O_RDWR | O_CREAT | O_APPEND, &has_whole_index))
+	if (!write_ignore_files(stage) || !open_files(stage, O_RDWR | O_CREAT, &has_whole_index) ||
+	    fstat(stage->archives_fd, &st) != 0)
 		return false;
-	/* The unreadable records may be of archives that the cluster no longer has. */
-	if (!has_whole_index) {
-		errno = EUCLEAN;
-		return false;
-	}
+	/* A torn record was never confirmed, but cannot be told from one that was damaged later. So all
+	 * archives stay, and the unreadable bytes remain until new records list what follows them. */
+	if (!has_whole_index)
+		stage->index.archives_end =
+			max_u64(stage->index.archives_end, (uint64_t)st.st_size);
 	stage->archives_size = stage->index.archives_end;
 	if (ftruncate(stage->archives_fd, (off_t)stage->archives_size) != 0)
 		return false;
@@ -193,15 +199,20 @@ void download_stage_discard(struct download_stage *stage)
 	stage->unlisted_crc = 0;
 }
 
+/* The new records replace any that could not be read. */
+static bool write_records(const struct download_stage *stage)
+{
+	return fd_write_all(stage->index_fd, buffer_bytes(&stage->unsynced_records)) &&
+	       ftruncate(stage->index_fd, lseek(stage->index_fd, 0, SEEK_CUR)) == 0;
+}
+
 /* A second sync could succeed although the first has lost data, so the records get one try. */
 bool download_stage_sync(struct download_stage *stage)
 {
 	if (stage->unsynced_records.len == 0)
 		return true;
-	const bool is_synced =
-		fdatasync(stage->archives_fd) == 0 &&
-		fd_write_all(stage->index_fd, buffer_bytes(&stage->unsynced_records)) &&
-		fdatasync(stage->index_fd) == 0;
+	const bool is_synced = fdatasync(stage->archives_fd) == 0 && write_records(stage) &&
+			       fdatasync(stage->index_fd) == 0;
 
 	buffer_clear(&stage->unsynced_records);
 	return is_synced;

@@ -40,7 +40,8 @@ void early_download_init(struct early_download *e, struct element_rounds *rounds
 
 void early_download_fini(struct early_download *e)
 {
-	if (download_stage_is_open(&e->stage) && e->stage.index.count == 0)
+	if (download_stage_is_open(&e->stage) && e->stage.index.count == 0 &&
+	    !download_stage_has_unlisted(&e->stage))
 		download_stage_remove(&e->stage);
 	download_stage_close(&e->stage);
 	archive_fetcher_fini(&e->fetcher);

@@ -24,7 +24,7 @@ struct staged_archive {
 struct staged_index {
 	struct staged_archive *archives; /* by index, and then by step */
 	uint32_t count, capacity;
-	uint64_t archives_end; /* of all that it has listed */
+	uint64_t archives_end; /* of all that it has listed, or may have */
 };
 
 MUST_USE enum err staged_archive_encode(const struct staged_archive *archive, struct buffer *out);
