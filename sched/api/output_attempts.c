@@ -7,22 +7,41 @@
 #include "sched/api/column_reader.h"
 #include "sched/api/usage.h"
 #include "sched/job/parallel_steps.h"
+#include "sched/job/records/attempt_history.h"
 
 static uint32_t reported_attempt(const struct output_attempts *a, uint32_t step)
 {
 	return job_status_last_attempt(a->status, step).attempt;
 }
 
-/* Once a job with several steps has ended, its status names only the attempts that have a result. */
+static uint32_t block_end(const struct job_status *status)
+{
+	return MAX(status->block_end, status->step + 1);
+}
+
+/* Once a job with several steps has ended, its status may name only the attempts that have a result. */
 static bool may_lack_attempt(const struct output_attempts *a)
 {
 	const struct job_status *status = a->status;
 
 	if (status->step_count == 1 || status->is_gang || !job_state_is_ended(status->state) ||
-	    job_status_succeeded(status) || id_is_none(status->worker))
+	    job_status_succeeded(status) || status->attempt == 0)
 		return false;
-	return job_status_lacks_output(status) ||
+	return status->block_end > 0 || job_status_lacks_output(status) ||
 	       reported_attempt(a, status->step) < status->attempt;
+}
+
+/* A parallel step can end without a report while its job goes on. */
+static struct unreported_attempt find_in_block(const struct output_attempts *a, uint32_t step)
+{
+	struct parallel_step parallel;
+
+	if (a->status->is_gang || !parallel_steps_find(a->status->parallel_steps, step, &parallel))
+		return (struct unreported_attempt){0};
+	if (!job_state_is_ended(parallel.state) || id_is_none(parallel.worker) ||
+	    parallel.attempt <= reported_attempt(a, step))
+		return (struct unreported_attempt){0};
+	return (struct unreported_attempt){parallel.attempt, parallel.worker};
 }
 
 /* A reader that is at the job's last attempt needs no history to know of it. */
@@ -32,11 +51,12 @@ static struct unreported_attempt find_unreported(const struct output_attempts *a
 
 	if (step >= STEPS_MAX)
 		return (struct unreported_attempt){0};
-	if (a->unreported[step].number == 0 && step == a->at.step && step == status->step &&
-	    a->at.attempt == status->attempt && reported_attempt(a, step) < status->attempt &&
-	    may_lack_attempt(a))
+	if (a->unreported[step].number > 0)
+		return a->unreported[step];
+	if (step == a->at.step && step == status->step && a->at.attempt == status->attempt &&
+	    reported_attempt(a, step) < status->attempt && may_lack_attempt(a))
 		return (struct unreported_attempt){status->attempt, status->worker};
-	return a->unreported[step];
+	return find_in_block(a, step);
 }
 
 static uint32_t last_attempt(const struct output_attempts *a, uint32_t step)
@@ -44,13 +64,19 @@ static uint32_t last_attempt(const struct output_attempts *a, uint32_t step)
 	return MAX(reported_attempt(a, step), find_unreported(a, step).number);
 }
 
-static uint32_t highest_attempt(const struct output_attempts *a)
+/* The highest among the last attempts of the steps before `end`. */
+static uint32_t last_attempt_before(const struct output_attempts *a, uint32_t end)
 {
-	uint32_t highest = a->status->attempt;
+	uint32_t highest = 0;
 
-	for (uint32_t step = 0; step < a->status->step_count; step++)
+	for (uint32_t step = 0; step < MIN(end, a->status->step_count); step++)
 		highest = MAX(highest, last_attempt(a, step));
 	return highest;
+}
+
+static uint32_t highest_attempt(const struct output_attempts *a)
+{
+	return MAX(a->status->attempt, last_attempt_before(a, a->status->step_count));
 }
 
 static bool has_one_step(const struct output_attempts *a)
@@ -146,20 +172,64 @@ static struct id read_worker(const struct table *history, uint32_t row)
 	return id_parse(copy.s, &worker) == OK ? worker : id_none;
 }
 
-/* An attempt that is older than an earlier step's last one dates from before the job started over.
- * Only parallel steps have no such order. */
+/* An attempt that is older than the last one of an earlier block dates from before the job started
+ * over. The steps of one block have no such order. */
 static void forget_replaced_attempts(struct output_attempts *a)
 {
 	const struct job_status *status = a->status;
-	struct parallel_step parallel;
-	uint32_t oldest = 0;
+	const uint32_t before_block = last_attempt_before(a, status->step);
+	const uint32_t through_block = last_attempt_before(a, block_end(status));
 
-	for (uint32_t step = 0; step < MIN(status->step_count, STEPS_MAX); step++) {
-		if (a->unreported[step].number < oldest &&
-		    !parallel_steps_find(status->parallel_steps, step, &parallel))
+	for (uint32_t step = status->step; step < MIN(status->step_count, STEPS_MAX); step++)
+		if (a->unreported[step].number <
+		    (step < block_end(status) ? before_block : through_block))
 			a->unreported[step] = (struct unreported_attempt){0};
-		if (step <= status->step)
-			oldest = MAX(oldest, last_attempt(a, step));
+}
+
+static bool is_known_attempt(const struct output_attempts *a, const struct table *history,
+			     uint32_t rows, uint32_t number)
+{
+	for (uint32_t row = 0; row < rows; row++)
+		if (read_number(history, row, ATTEMPT_COLUMN_NUMBER) == number)
+			return true;
+	for (uint32_t step = 0; step < a->status->step_count; step++)
+		if (last_attempt(a, step) == number)
+			return true;
+	return false;
+}
+
+/* Whether an attempt of the current block may be missing from the history and from the status. */
+static bool has_unknown_attempt(const struct output_attempts *a, const struct table *history,
+				uint32_t rows)
+{
+	const struct job_status *status = a->status;
+
+	if (rows == 0)
+		return !id_is_none(status->worker) &&
+		       reported_attempt(a, status->step) < status->attempt;
+	if (rows < ATTEMPT_HISTORY_MAX || status->block_end == 0)
+		return false;
+	const uint32_t before_block = last_attempt_before(a, status->step);
+
+	for (uint32_t number = status->attempt; number > before_block; number--)
+		if (!is_known_attempt(a, history, rows, number))
+			return true;
+	return false;
+}
+
+/* Take the block's steps to have begun the job's last attempt, so that the reader reads that or fails. */
+static void assume_last_attempt(struct output_attempts *a)
+{
+	const struct job_status *status = a->status;
+	const uint32_t end = MIN(block_end(status), MIN(status->step_count, STEPS_MAX));
+
+	for (uint32_t step = status->step; step < end; step++) {
+		const bool is_skipped =
+			step_results_at(status->step_results, step).state == STEP_SKIPPED;
+
+		if (status->block_end == 0 || (last_attempt(a, step) == 0 && !is_skipped))
+			a->unreported[step] =
+				(struct unreported_attempt){status->attempt, status->worker};
 	}
 }
 
@@ -182,10 +252,8 @@ static void find_unreported_attempts(struct output_attempts *a, const struct tab
 	forget_replaced_attempts(a);
 	if (status->step >= MIN(status->step_count, STEPS_MAX))
 		return;
-	/* Without a history, take the attempt to have begun, so that the reader reads it or fails. */
-	if (rows == 0 && reported_attempt(a, status->step) < status->attempt)
-		a->unreported[status->step] =
-			(struct unreported_attempt){status->attempt, status->worker};
+	if (has_unknown_attempt(a, history, rows))
+		assume_last_attempt(a);
 	if (a->at.attempt == 0 && starts_at_last_step(a) && !has_one_step(a) &&
 	    a->unreported[status->step].number > 0)
 		a->at.step = status->step;

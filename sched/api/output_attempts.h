@@ -31,7 +31,7 @@ struct output_selection {
 	bool waits_for_no_worker;
 };
 
-/* A step's last attempt in an ended job, if it left no result, for example because it was lost. */
+/* The last attempt of an ended step or job, if it left no result, for example because it was lost. */
 struct unreported_attempt {
 	uint32_t number; /* 0: none */
 	struct id worker;
@@ -71,7 +71,7 @@ bool output_attempts_expects_more(const struct output_attempts *a);
 bool output_attempts_is_live(const struct output_attempts *a);
 /* The worker of the last attempt of the step at `at`. */
 struct id output_attempts_last_worker(const struct output_attempts *a);
-/* Whether the status has nothing about the attempt at `at`, with which a job with several steps ended. */
+/* Whether the attempt at `at`, of a job with several steps, has ended without a result. */
 bool output_attempts_is_unreported(const struct output_attempts *a);
 /* Whether the job has moved on from the attempt at `at`: its step will run, or has run, again. */
 bool output_attempts_is_superseded(const struct output_attempts *a);

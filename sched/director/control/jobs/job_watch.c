@@ -129,6 +129,8 @@ static void send_status(struct director *d, const struct job_view *view,
 	status.step_count = job_spec_step_count(&job.spec);
 	status.step_results = job.step_results;
 	status.parallel_steps = job.parallel_steps;
+	if (job.step < status.step_count && job_spec_block_end(&job.spec, job.step) > job.step + 1)
+		status.block_end = job_spec_block_end(&job.spec, job.step);
 	status.step_names = encode_step_names(d, &job.spec);
 	status.archived_unsuccessful = job.archived_unsuccessful;
 	status.is_gang = job_spec_is_gang(&job.spec) && !job_is_array(&job);
