@@ -10,6 +10,7 @@
 #include "cli/job/follow/follow.h"
 #include "cli/job/submit/idempotency_key.h"
 #include "cli/job/submit/submission.h"
+#include "cli/session/locate.h"
 
 static int submit_packing_job(struct client *c, const char *job, const char *step,
 			      struct bytes patterns, struct id *out)
@@ -65,6 +66,28 @@ static int await_packing_job(struct client *c, struct id job, struct follow_resu
 	return code;
 }
 
+/* The packing job's steps are named and, for tasks, numbered like those whose directories they pack. */
+static void report_missing_steps(struct client *c, const char *job, struct id packing_job)
+{
+	struct job_status status;
+	char name[NAME_MAX_LEN + 1];
+
+	if (session_read_status(c, id_text(packing_job).s, JOB_CURSOR_NOW, &status) != EXIT_OK ||
+	    status.step_count == 1)
+		return;
+	for (uint32_t step = 0; step < status.step_count; step++) {
+		if (step_results_at(status.step_results, step).state == STEP_SUCCEEDED)
+			continue;
+		if (job_status_step_name(&status, step, name)[0] == '\0')
+			snprintf(name, sizeof(name), "%u", step + 1);
+		fail(EXIT_OK,
+		     "the files from the directory of step %s are missing; `witan job fetch %s` "
+		     "gets "
+		     "any that it has saved for --download, and --step chooses one directory",
+		     name, job);
+	}
+}
+
 static int fetch_from_directory(struct client *c, const char *job, const char *step,
 				struct bytes patterns, const char *destination)
 {
@@ -84,6 +107,8 @@ static int fetch_from_directory(struct client *c, const char *job, const char *s
 	/* With EXIT_RUN_FAILED, the director has failed it for a gap. The other files are saved. */
 	if (has_succeeded || lacks_directory || result.code == EXIT_RUN_FAILED)
 		code = download_packed_paths(c, id_text(packing_job).s, destination);
+	if (!has_succeeded && code != EXIT_INTERRUPTED)
+		report_missing_steps(c, job, packing_job);
 	if (has_succeeded || code != EXIT_OK)
 		return code;
 	if (result.reason[0] == '\0' && result.signal == 0)

@@ -2,8 +2,9 @@
  *
  * It submits a packing job: an ordinary job of the same owner, on the worker that has the directory,
  * whose supervisor packs the paths from there and runs no command. For several directories, it has a
- * parallel step for each, so that their files are merged like those of any steps. It passes the checks of
- * a submission, so it can read nothing that the owner's other jobs cannot.
+ * parallel step for each, so that their files are merged like those of any steps. That includes those
+ * that are gone, whose steps fail. It passes the checks of a submission, so it can read nothing that the
+ * owner's other jobs cannot.
  *
  * The files themselves may have made the worker unhealthy, so it is placed like an admin's exec. It then
  * also passes `node disable`, maintenance windows and a failing prolog. That is safe because it runs no
@@ -29,8 +30,19 @@
 	"first ten of an array), if its files could not be packed, or if it has failed and has "   \
 	"several steps"
 
+#define ERROR_EARLIER_RESULTS                                                                      \
+	"the job has a checkpoint, so its directory may lack the files of earlier attempts; "      \
+	"`witan job fetch ID` gets what those have saved, and `--step 1` fetches from the last "   \
+	"attempt's directory alone"
+
+struct directory {
+	uint32_t step; /* one that has run in it */
+	struct result_source source;
+	bool is_kept;
+};
+
 struct directories {
-	struct result_source items[STEPS_MAX];
+	struct directory items[STEPS_MAX];
 	uint32_t count;
 };
 
@@ -39,18 +51,23 @@ struct step_storage {
 	struct buffer command, constraints;
 };
 
-/* The caller frees `storage`, also after an error. */
-static enum err build_step(const struct job *job, const struct result_source *source,
-			   struct step_storage *storage, struct job_step *step)
+static bool is_shared(const struct directory *directory)
 {
-	const struct attempt attempt = source->attempt;
-	const bool is_shared = attempt.step == STEP_OF_SHARED_WORKDIR;
+	return directory->source.attempt.step == STEP_OF_SHARED_WORKDIR;
+}
+
+/* The step packs `directory` on the worker of `host`. The caller frees `storage`, also after an error. */
+static enum err build_step(const struct job *job, const struct directory *directory,
+			   const struct directory *host, struct step_storage *storage,
+			   struct job_step *step)
+{
+	const struct attempt attempt = directory->source.attempt;
 	char constraint[sizeof("node=") + ID_TEXT_LEN];
 	char name[PACKING_SOURCE_MAX];
 
 	*storage = (struct step_storage){BUFFER_INIT(JOB_TEXT_MAX), BUFFER_INIT(JOB_SIZE_MAX)};
-	snprintf(constraint, sizeof(constraint), "node=%s", id_text(source->worker).s);
-	if (is_shared)
+	snprintf(constraint, sizeof(constraint), "node=%s", id_text(host->source.worker).s);
+	if (is_shared(directory))
 		snprintf(name, sizeof(name), "%s.%u", id_text(attempt.job).s, attempt.number);
 	else
 		snprintf(name, sizeof(name), "%s.%u.%u%s", id_text(attempt.job).s, attempt.step,
@@ -59,11 +76,12 @@ static enum err build_step(const struct job *job, const struct result_source *so
 	/* Another worker could take the id as its name, so the certified constraints still apply. */
 	const enum err err = certified_constraints_copy(
 		constraint,
-		is_shared ? job->spec.constraints : job_step_constraints(job, attempt.step),
+		is_shared(host) ? job->spec.constraints : job_step_constraints(job, host->step),
 		&storage->constraints);
 
 	*step = (struct job_step){.command = buffer_bytes(&storage->command),
 				  .constraints = buffer_bytes(&storage->constraints)};
+	memcpy(step->name, job_spec_step(&job->spec, directory->step).name, sizeof(step->name));
 	return err;
 }
 
@@ -108,12 +126,70 @@ static bool find_step(const struct job *job, const char *text, uint32_t *step)
 	return true;
 }
 
-/* Also those that have left no directory, so that the others' files do not pass for all. */
-static void choose_all_tasks(const struct job *job, struct directories *out)
+/* A lost attempt has no result. It leaves no directory of its own, but a shared one may remain. */
+static void replace_if_lost(const struct job *job, struct directory *directory)
 {
-	out->count = job_spec_step_count(&job->spec);
-	for (uint32_t task = 0; task < out->count; task++)
-		out->items[task] = job_directories_of_step(job, task);
+	struct result_source sources[STEPS_MAX];
+
+	for (uint32_t i = result_sources_list(job, sources); i-- > 0;) {
+		if (!sources[i].was_lost || sources[i].attempt.step != directory->step)
+			continue;
+		directory->source = sources[i];
+		directory->is_kept = false;
+		if (!job_step_has_own_placement(job, directory->step))
+			directory->source.attempt = (struct attempt){
+				job->id, STEP_OF_SHARED_WORKDIR, job->workdir_attempt};
+	}
+}
+
+static struct directory find_directory(const struct director *d, const struct job *job,
+				       uint32_t step)
+{
+	struct directory directory = {.step = step, .source = job_directories_of_step(job, step)};
+
+	directory.is_kept = job_directories_find_step(d, job, step, &directory.source);
+	if (job_has_shared_workdir(job) && !is_shared(&directory))
+		replace_if_lost(job, &directory);
+	return directory;
+}
+
+/* Also those that are not kept, so that the others' files do not pass for all. */
+static void choose_all(const struct director *d, const struct job *job, struct directories *out)
+{
+	struct directory *shared = NULL;
+
+	out->count = 0;
+	for (uint32_t step = 0; step < job_spec_step_count(&job->spec); step++) {
+		const struct directory directory = find_directory(d, job, step);
+		const bool has_run =
+			job_spec_is_gang(&job->spec) || !id_is_none(directory.source.worker);
+
+		if (!has_run)
+			continue;
+		if (shared && is_shared(&directory)) {
+			if (directory.is_kept && !shared->is_kept)
+				*shared = directory;
+			continue;
+		}
+		if (is_shared(&directory))
+			shared = &out->items[out->count];
+		out->items[out->count++] = directory;
+	}
+}
+
+/* NULL if there is none. */
+static const struct directory *first_kept(const struct directories *directories)
+{
+	for (uint32_t i = 0; i < directories->count; i++)
+		if (directories->items[i].is_kept)
+			return &directories->items[i];
+	return NULL;
+}
+
+/* They travel in the checkpoint, and are not restored to the directory. */
+static bool may_have_earlier_results(const struct job *job)
+{
+	return job->checkpoint.attempt > 0 && job->attempt > 1;
 }
 
 /* Returns NULL, or why the request names none of the job's directories. */
@@ -126,38 +202,44 @@ static const char *choose_directories(const struct director *d, const struct job
 		return "each element of an array has its own directory; name one, as in ID.1";
 	if (!job_state_is_ended(job->state))
 		return "the job has not ended; `witan job wait` waits for it";
-	out->count = job_directories_list(d, job, out->items);
-	if (out->count == 0)
+	choose_all(d, job, out);
+	if (!first_kept(out))
 		return ERROR_NO_DIRECTORY;
-	/* Files that could not be packed only complement the other tasks' archives. */
-	if (job_spec_is_gang(&job->spec) && unpacked_files_count(&job->results.unpacked) == 0)
-		choose_all_tasks(job, out);
 	if (step_name[0] == '\0')
-		return NULL;
+		return may_have_earlier_results(job) ? ERROR_EARLIER_RESULTS : NULL;
 	if (!find_step(job, step_name, &step))
 		return "the job has no such step; `witan job steps` lists them";
-	if (!job_directories_find_step(d, job, step, &out->items[0]))
-		return "that step has left no directory";
+	out->items[0] = find_directory(d, job, step);
 	out->count = 1;
-	return NULL;
+	return out->items[0].is_kept ? NULL : "that step has left no directory";
 }
 
 /* Returns NULL, or why they cannot be packed now. */
-static const char *check_workers(const struct director *d, const struct directories *directories)
+static const char *check_workers(const struct director *d, const struct job *job,
+				 const struct directories *directories, char text[RPC_ERROR_MAX])
 {
+	char label[STEP_LABEL_MAX];
+
 	for (uint32_t i = 0; i < directories->count; i++) {
-		const struct id id = directories->items[i].worker;
+		const struct directory *directory = &directories->items[i];
+		const struct id id = directory->source.worker;
 		const struct worker_entry *worker = worker_table_find(&d->workers, id);
 		const bool is_removed = worker_table_is_removed(&d->workers, id);
 
-		if (!is_removed && worker_entry_is_attached(worker))
+		if (!directory->is_kept || (!is_removed && worker_entry_is_attached(worker)))
 			continue;
-		if (directories->count > 1)
-			return "one of the job's directories is on a worker that is not connected; "
-			       "choose the others with --step, as `witan job steps` lists them";
-		return is_removed ? "the job's directory was on a worker that has been removed"
-				  : "the job's directory is on a worker that is not connected; try "
-				    "again once it is back";
+		if (directories->count == 1)
+			return is_removed
+				       ? "the job's directory was on a worker that has been removed"
+				       : "the job's directory is on a worker that is not "
+					 "connected; "
+					 "try again once it is back";
+		snprintf(
+			text, RPC_ERROR_MAX,
+			"the directory of step %s is on a worker that is not connected; choose the "
+			"others with --step, as `witan job steps` lists them",
+			job_step_label(job, directory->step, label));
+		return text;
 	}
 	return NULL;
 }
@@ -177,7 +259,12 @@ static void submit_packing_job(struct director *d, const struct job *job,
 	memcpy(submit.key, args->key, sizeof(submit.key));
 	build_spec(job, args->download, &submit.spec);
 	for (uint32_t i = 0; i < directories->count; i++) {
-		if (build_step(job, &directories->items[i], &storage[i], &steps[i]) != OK)
+		const struct directory *directory = &directories->items[i];
+		/* One that is not kept fails like one that was evicted, whether or not its worker is there. */
+		const struct directory *host =
+			directory->is_kept ? directory : first_kept(directories);
+
+		if (build_step(job, directory, host, &storage[i], &steps[i]) != OK)
 			fits = false;
 		steps[i].with_previous = i > 0;
 	}
@@ -203,6 +290,7 @@ void rpc_handle_job_pack(struct director *d, const struct rpc_request *request,
 {
 	struct job_pack_request args;
 	struct directories directories;
+	char text[RPC_ERROR_MAX];
 	AUTO_JOB_VIEW view = {0};
 
 	if (!DECODE_OR_REFUSE(d, request, reply, job_pack_request_decode, &args))
@@ -219,7 +307,7 @@ void rpc_handle_job_pack(struct director *d, const struct rpc_request *request,
 		.is_packing_job = true};
 
 	if (!conflict)
-		conflict = check_workers(d, &directories);
+		conflict = check_workers(d, &view.job, &directories, text);
 	if (!owner_is_caller(&owner, &reply->caller))
 		reply_refuse(d, reply, EXIT_DENIED,
 			     "only its owner can fetch files from a job's directory; `witan job "

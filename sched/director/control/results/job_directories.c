@@ -178,8 +178,9 @@ bool job_directories_find_step(const struct director *d, const struct job *job, 
 	       (has_unpacked && unpacked_files_include(&job->results.unpacked, step));
 }
 
-uint32_t job_directories_list(const struct director *d, const struct job *job,
-			      struct result_source out[STEPS_MAX])
+/* Sets the attempt and the worker of each directory, in the order of the steps. Returns their number. */
+static uint32_t list_directories(const struct director *d, const struct job *job,
+				 struct result_source out[STEPS_MAX])
 {
 	bool has_shared = false;
 	uint32_t count = 0;
@@ -202,7 +203,7 @@ enum job_directory job_directories_find(const struct director *d, const struct j
 {
 	struct result_source sources[STEPS_MAX];
 
-	if (job_directories_list(d, job, sources) == 0)
+	if (list_directories(d, job, sources) == 0)
 		return DIRECTORY_NONE;
 	/* Otherwise the directory may lack the results of other steps or earlier attempts. */
 	const bool has_all_results = !job_has_shared_workdir(job) && job->checkpoint.attempt == 0;
@@ -222,7 +223,7 @@ void job_directories_describe(const struct director *d, const struct job *job, c
 	if (!entry || job->spec.exec_options.files.download.len == 0 ||
 	    file_is_needed(d, entry, FILE_UNPACKED))
 		return;
-	const uint32_t count = job_directories_list(d, job, sources);
+	const uint32_t count = list_directories(d, job, sources);
 
 	for (uint32_t i = 0; i < count; i++) {
 		if (worker_table_is_removed(&d->workers, sources[i].worker))

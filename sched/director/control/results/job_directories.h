@@ -20,15 +20,12 @@ void job_directories_record_report(const struct director *d, struct job *job,
 				   const struct attempt_report *report);
 /* For a worker's question about a directory that it has cached. */
 bool job_directories_is_wanted(const struct director *d, struct attempt attempt);
-/* Sets the attempt and the worker of each directory, in the order of the steps. Returns their number. */
-uint32_t job_directories_list(const struct director *d, const struct job *job,
-			      struct result_source out[STEPS_MAX]);
 /* Where the step has last run, whether or not that remains. The worker is id_none if it has not run. */
 struct result_source job_directories_of_step(const struct job *job, uint32_t step);
-/* The one in which `step` has run. Returns false if that is not among them. */
+/* The one in which `step` has run. Returns false unless it may remain. */
 bool job_directories_find_step(const struct director *d, const struct job *job, uint32_t step,
 			       struct result_source *out);
-/* What a packing job could get from them. */
+/* What a packing job could get from the job's directories. */
 enum job_directory job_directories_find(const struct director *d, const struct job *job);
 /* For `job show`: append to `text` where a directory that is only cache may be. */
 void job_directories_describe(const struct director *d, const struct job *job, char *text,
