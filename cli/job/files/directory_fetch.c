@@ -10,7 +10,6 @@
 #include "cli/job/follow/follow.h"
 #include "cli/job/submit/idempotency_key.h"
 #include "cli/job/submit/submission.h"
-#include "cli/session/locate.h"
 
 static int submit_packing_job(struct client *c, const char *job, const char *step,
 			      struct bytes patterns, struct id *out)
@@ -69,11 +68,16 @@ static int await_packing_job(struct client *c, struct id job, struct follow_resu
 /* The packing job's steps are named and, for tasks, numbered like those whose directories they pack. */
 static void report_missing_steps(struct client *c, const char *job, struct id packing_job)
 {
+	struct job_wait_request request = {.cursor = JOB_CURSOR_NOW};
 	struct job_status status;
 	char name[NAME_MAX_LEN + 1];
+	struct bytes body;
 
-	if (session_read_status(c, id_text(packing_job).s, JOB_CURSOR_NOW, &status) != EXIT_OK ||
-	    status.step_count == 1)
+	id_format(packing_job, request.prefix);
+	if (client_call(c, RPC_JOB_WAIT, id_none, ARGUMENTS(job_wait_request_encode, &request),
+			SUBMIT_TIMEOUT_MS, &body) != EXIT_OK)
+		return;
+	if (job_status_decode(body, &status) != OK || status.step_count == 1)
 		return;
 	for (uint32_t step = 0; step < status.step_count; step++) {
 		if (step_results_at(status.step_results, step).state == STEP_SUCCEEDED)
