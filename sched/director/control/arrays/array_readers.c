@@ -33,7 +33,8 @@ struct array_reader {
 	uint64_t heard_us;
 	uint32_t counted_ends;
 	uint64_t total_cost, taken_cost;
-	uint64_t taken_us;         /* the stamp of the last end that `taken_cost` covers */
+	uint32_t taken_ends;       /* that `taken_cost` covers */
+	uint64_t taken_us;         /* the stamp of the last of them */
 	uint64_t announced_cost;   /* the workers know that so much has been taken */
 	struct reader_mark *marks; /* of the ends that have not been taken */
 	uint32_t mark_count, mark_capacity;
@@ -152,6 +153,7 @@ static void drop_taken_marks(struct array_reader *reader, uint32_t taken_count)
 	const struct reader_mark last = reader->marks[passed - 1];
 
 	reader->taken_cost = last.total_cost;
+	reader->taken_ends = last.end_count;
 	reader->taken_us = last.ended_us;
 	reader->mark_count -= passed;
 	memmove(reader->marks, reader->marks + passed, reader->mark_count * sizeof(*reader->marks));
@@ -222,6 +224,9 @@ void array_readers_note_position(struct director *d, struct array_state *array,
 	if (reader->taken_us > txn_last_stamp(d))
 		reader->taken_us = 0;
 	if (reader->taken_us == 0 || has_missed)
+		return;
+	/* Another client has come further than this one, and may have missed some. */
+	if (taken_count < reader->taken_ends)
 		return;
 	array->taken_us = reader->taken_us;
 	if (reader->taken_cost - reader->announced_cost >= COST_LIMIT / 2)

@@ -175,6 +175,20 @@ static void a_position_taken_after_a_correction_releases_no_later_output(void **
 	assert_true(is_needed(w, array, 2));
 }
 
+static void a_new_reader_does_not_release_what_another_has_missed(void **state)
+{
+	struct world *w = *state;
+	const struct id array = submit_array(w, 4);
+
+	announce_taken(w, array, 0, false);
+	assert_true(end_element(w, array, 1, LARGE));
+	announce_taken(w, array, 1, true);
+	announce_taken(w, array, 0, false);
+	assert_true(is_needed(w, array, 1));
+	announce_taken(w, array, 1, false);
+	assert_false(is_needed(w, array, 1));
+}
+
 static void the_term_counts_seven_days_of_running_time(void **state)
 {
 	struct world *w = *state;
@@ -349,6 +363,9 @@ int main(void)
 						open_world, close_world),
 		cmocka_unit_test_setup_teardown(
 			a_position_taken_after_a_correction_releases_no_later_output, open_world,
+			close_world),
+		cmocka_unit_test_setup_teardown(
+			a_new_reader_does_not_release_what_another_has_missed, open_world,
 			close_world),
 		cmocka_unit_test_setup_teardown(the_term_counts_seven_days_of_running_time,
 						open_world, close_world),
