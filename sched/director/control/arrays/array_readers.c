@@ -159,6 +159,18 @@ static void drop_taken_marks(struct array_reader *reader, uint32_t taken_count)
 	memmove(reader->marks, reader->marks + passed, reader->mark_count * sizeof(*reader->marks));
 }
 
+/* A stamp from before a rewind would cover elements that have yet to end. It can be told from others only
+ * until the clock has caught up, and the client may be silent for that long. */
+static void forget_rewound_stamps(const struct director *d, struct array_reader *reader)
+{
+	const uint64_t last_us = txn_last_stamp(d);
+
+	if (reader->taken_us > last_us)
+		reader->taken_us = 0;
+	for (uint32_t i = reader->mark_count; i > 0 && reader->marks[i - 1].ended_us > last_us; i--)
+		reader->marks[i - 1].ended_us = 0;
+}
+
 /* --- Readers --- */
 
 static struct array_reader *find_reader(const struct director *d, struct id array)
@@ -219,10 +231,8 @@ void array_readers_note_position(struct director *d, struct array_state *array,
 	}
 	array->has_output_reader = true;
 	reader->heard_us = d->now_us;
+	forget_rewound_stamps(d, reader);
 	drop_taken_marks(reader, taken_count);
-	/* A stamp from before a rewind would cover elements that have yet to end. */
-	if (reader->taken_us > txn_last_stamp(d))
-		reader->taken_us = 0;
 	if (reader->taken_us == 0 || has_missed)
 		return;
 	/* Another client has come further than this one, and may have missed some. */
@@ -253,6 +263,7 @@ static void array_readers_turn(struct director *d)
 			remove_reader(d, reader);
 			continue;
 		}
+		forget_rewound_stamps(d, reader);
 		count_new_ends(d, array, reader);
 		set_waiting(d, array, reader->total_cost - reader->taken_cost >= COST_LIMIT);
 	}

@@ -189,6 +189,37 @@ static void a_new_reader_does_not_release_what_another_has_missed(void **state)
 	assert_false(is_needed(w, array, 1));
 }
 
+/* The reader is silent from before a correction until the clock has caught up, and has then taken one. */
+static void expect_later_output_to_outlast_silence(struct world *w, uint32_t taken_before)
+{
+	const struct id array = submit_array(w, 3);
+
+	w->wall_us += 30 * MINUTE_US;
+	announce_taken(w, array, 0, false);
+	assert_true(end_element(w, array, 1, LARGE));
+	announce_taken(w, array, taken_before, false);
+	w->wall_us -= 30 * MINUTE_US;
+	pass(w, 3, SECOND_US);
+	assert_true(end_element(w, array, 2, LARGE));
+	for (uint32_t i = 0; i < 31 * 12; i++) {
+		pass(w, 1, 5 * SECOND_US);
+		world_connect(w, 0);
+	}
+	(void)submit_array(w, 1); /* its stamp is later than the first element's */
+	announce_taken(w, array, 1, false);
+	assert_true(is_needed(w, array, 2));
+}
+
+static void a_position_repeated_after_silence_releases_no_later_output(void **state)
+{
+	expect_later_output_to_outlast_silence(*state, 1);
+}
+
+static void a_position_reached_after_silence_releases_no_later_output(void **state)
+{
+	expect_later_output_to_outlast_silence(*state, 0);
+}
+
 static void the_term_counts_seven_days_of_running_time(void **state)
 {
 	struct world *w = *state;
@@ -366,6 +397,12 @@ int main(void)
 			close_world),
 		cmocka_unit_test_setup_teardown(
 			a_new_reader_does_not_release_what_another_has_missed, open_world,
+			close_world),
+		cmocka_unit_test_setup_teardown(
+			a_position_repeated_after_silence_releases_no_later_output, open_world,
+			close_world),
+		cmocka_unit_test_setup_teardown(
+			a_position_reached_after_silence_releases_no_later_output, open_world,
 			close_world),
 		cmocka_unit_test_setup_teardown(the_term_counts_seven_days_of_running_time,
 						open_world, close_world),
