@@ -190,6 +190,11 @@ void copy_records_describe_usage(const struct director *d, struct copy_task *tas
 	task->is_release_pending = is_release_pending(d, task);
 }
 
+uint32_t copy_records_pinned_count(const struct director *d)
+{
+	return d->copy_records->pinned_count;
+}
+
 bool copy_records_take_spare_room(struct director *d, uint64_t bytes)
 {
 	struct copy_records_state *state = d->copy_records;

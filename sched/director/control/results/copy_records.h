@@ -32,6 +32,8 @@ bool copy_records_are_staged(const struct director *d, struct id job);
 void copy_records_note_release(struct director *d, uint64_t batch_token);
 /* Tell the task what the pinned copies take, and whether that is about to fall. */
 void copy_records_describe_usage(const struct director *d, struct copy_task *task);
+/* Includes the outcomes that were staged since the last sweep. */
+uint32_t copy_records_pinned_count(const struct director *d);
 /* Returns false if a copy that yields to uploads does not fit. Otherwise its room is taken. */
 bool copy_records_take_spare_room(struct director *d, uint64_t bytes);
 

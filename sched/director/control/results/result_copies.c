@@ -224,7 +224,8 @@ void result_copies_audit_soon(struct director *d)
 {
 	struct result_copies_state *state = d->result_copies;
 
-	if (state->audit_us == UINT64_MAX)
+	/* If the first record has failed to commit, only the audit's sweep corrects that count. */
+	if (state->audit_us == UINT64_MAX && copy_records_pinned_count(d) == 0)
 		return;
 	state->audit_us = min_u64(state->audit_us, copy_records_next_sweep_us(d));
 	state->is_audit_wanted = true;

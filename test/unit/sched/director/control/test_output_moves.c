@@ -222,6 +222,30 @@ static void spare_copies_and_moves_do_not_count_the_same_room(void **state)
 	assert_int_equal(count_spare_tasks(w), 1);
 }
 
+static struct copy_outcome note_pinned_bytes(void *context, const struct copy_task *task)
+{
+	*(uint64_t *)context = task->pinned_bytes;
+	return (struct copy_outcome){.state = COPY_PENDING};
+}
+
+/* Otherwise a large copy would be refused for good, because it does not fit beside itself. */
+static void first_copy_takes_no_room_if_its_record_is_not_committed(void **state)
+{
+	struct world *w = *state;
+	const struct attempt output = print_much(w, true);
+	uint64_t pinned_bytes = UINT64_MAX;
+
+	request_move(w, output);
+	w->store = STORE_FORGETS;
+	pass_with_outcome(w, 1, COPY_SINGLE);
+	w->store = STORE_GOOD;
+	pass_with_outcome(w, 2, COPY_PENDING);
+	assert_false(result_copy_is_kept(w->kv, output));
+	request_move(w, output);
+	run_copies(w, note_pinned_bytes, &pinned_bytes);
+	assert_int_equal(pinned_bytes, 0);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, open_world, close_world)
 
 int main(void)
@@ -232,6 +256,7 @@ int main(void)
 		TEST(audit_keeps_the_expiry_of_the_copy),
 		TEST(audit_leaves_a_copy_of_cache_alone),
 		TEST(spare_copies_and_moves_do_not_count_the_same_room),
+		TEST(first_copy_takes_no_room_if_its_record_is_not_committed),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
