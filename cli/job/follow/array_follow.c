@@ -19,7 +19,6 @@
 #include "cli/job/follow/live_progress.h"
 #include "cli/job/follow/started_elements.h"
 #include "core/base/limits.h"
-#include "core/base/minmax.h"
 #include "sched/api/files.h"
 
 #define RELEASE_TIMEOUT_MS 1000
@@ -33,8 +32,6 @@ struct array_follower {
 	struct array_output output;
 	struct early_output early_output;
 	struct early_download *download; /* may be NULL */
-	uint32_t earlier_end_count;      /* the count of the round before */
-	uint32_t unfound_count; /* of those ends, after the last listing; they never started */
 
 	/* The head has a connection of its own, whose poller goes on with the rounds. */
 	struct client head_client;
@@ -124,16 +121,7 @@ static int visit_batch(struct array_follower *f, const uint32_t *positions, uint
 	return EXIT_OK;
 }
 
-/* UPGRADE_FROM(0.6.0): use the current count. That director's includes ends that have yet to commit. */
-static uint32_t count_unfound_ends(const struct array_follower *f)
-{
-	const uint32_t found = f->rounds.ended_count;
-
-	return f->earlier_end_count > found ? f->earlier_end_count - found : 0;
-}
-
-/* An element starts out of turn if it has a higher priority, or waits for one of another array. Only a
- * listing of all elements finds it, which is costly. */
+/* Only a listing of all elements finds them, which is costly. */
 static int visit_out_of_turn(struct array_follower *f)
 {
 	const struct element_rounds *rounds = &f->rounds;
@@ -169,16 +157,9 @@ static int visit_ended(struct array_follower *f)
 		if (code != EXIT_OK)
 			return code;
 	}
-	int code = EXIT_OK;
-
-	/* A retry makes the count too high for one round. */
-	f->unfound_count = (uint32_t)min_u64(f->unfound_count, count_unfound_ends(f));
-	if (count_unfound_ends(f) > f->unfound_count && !f->output.is_closed) {
-		code = visit_out_of_turn(f);
-		f->unfound_count = count_unfound_ends(f);
-	}
-	f->earlier_end_count = f->rounds.counts.ended;
-	return code;
+	if (f->output.is_closed || !element_rounds_lacks_out_of_turn(&f->rounds))
+		return EXIT_OK;
+	return visit_out_of_turn(f);
 }
 
 /* Output for which there was no room has to wait for the head, and so does the array. But the array must

@@ -98,7 +98,8 @@ void element_rounds_start_taking_output(struct element_rounds *r)
 void element_rounds_mark_output_taken(struct element_rounds *r)
 {
 	r->taken_count = r->counts.ended;
-	r->has_unfound_ends = r->ended_count < r->counts.ended;
+	r->has_unfound_ends =
+		r->ended_count < r->counts.ended || element_rounds_lacks_out_of_turn(r);
 }
 
 /* The command may be about to exit, so this waits for the response if the array could wait for it. */
@@ -217,6 +218,7 @@ static struct element_counts decode_counts(const struct element_rounds *r)
 	counts.running = number_of(r, JOB_COLUMN_ARRAY_RUNNING);
 	counts.ended =
 		number_of(r, JOB_COLUMN_ARRAY_SUCCEEDED) + number_of(r, JOB_COLUMN_ARRAY_FAILED);
+	counts.out_of_turn = number_of(r, JOB_COLUMN_ARRAY_OUT_OF_TURN);
 	return counts;
 }
 
@@ -238,6 +240,16 @@ void element_rounds_mark_ended(struct element_rounds *r, uint32_t position)
 	memset(r->ended_bits + old_size, 0, r->ended_bits_size - old_size);
 	r->ended_bits[position / 8] |= (uint8_t)(1u << position % 8);
 	r->ended_count++;
+}
+
+bool element_rounds_lacks_out_of_turn(const struct element_rounds *r)
+{
+	uint32_t found = 0;
+
+	for (uint32_t position = r->counts.started;
+	     found < r->counts.out_of_turn && position / 8 < r->ended_bits_size; position++)
+		found += element_rounds_has_ended(r, position);
+	return found < r->counts.out_of_turn;
 }
 
 /* After a retry, any element that has ended may be running. */

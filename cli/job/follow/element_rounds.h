@@ -21,6 +21,7 @@ struct element_counts {
 	bool has_ended;   /* the whole job */
 	uint32_t started; /* the first so many elements have started, or never will */
 	uint32_t running, ended;
+	uint32_t out_of_turn; /* of `ended`: those that have run, and are not among the `started` */
 };
 
 struct element_rounds {
@@ -59,6 +60,8 @@ uint32_t element_rounds_next_batch(struct element_rounds *r,
 				   uint32_t positions[PREFETCH_BATCH_MAX]);
 void element_rounds_mark_ended(struct element_rounds *r, uint32_t position);
 bool element_rounds_has_ended(const struct element_rounds *r, uint32_t position);
+/* No batch offers these. They have a higher priority, or have waited for those of another array. */
+bool element_rounds_lacks_out_of_turn(const struct element_rounds *r);
 /* After a round. The first pauses are short, and they get longer while no element ends. */
 uint32_t element_rounds_next_pause_ms(struct element_rounds *r);
 /* Returns early if the job ends. */

@@ -461,6 +461,11 @@ static struct listing_cell array_next_index(const struct director *d,
 						 : array->next_index);
 }
 
+static struct listing_cell array_out_of_turn(const struct array_state *array)
+{
+	return array ? cell_number(array_state_count_out_of_turn(array)) : cell_nil();
+}
+
 /* --- Jobs --- */
 
 struct expected_start {
@@ -674,6 +679,8 @@ static struct listing_cell job_cell(struct buffer *scratch, const void *context,
 		return job_actions_cell(scratch, row->d, row->entry, job, row->caller);
 	case JOB_COLUMN_ARRAY_NEXT: /* from there on, an element without a record has not started */
 		return array_next_index(row->d, job_index_as_array(&row->d->jobs, row->entry));
+	case JOB_COLUMN_ARRAY_OUT_OF_TURN: /* the elements from there on that have run and ended */
+		return array_out_of_turn(job_index_as_array(&row->d->jobs, row->entry));
 	case JOB_COLUMN_GANG_NODES:
 		return cell_if(job_spec_is_gang(spec), cell_number(spec->nodes ? spec->nodes : 1));
 	case JOB_COLUMN_TASK_CPU:
