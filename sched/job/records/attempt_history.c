@@ -90,14 +90,26 @@ static bool ended_last(const struct bytes *encoded, uint32_t index, uint64_t end
 	return true;
 }
 
-/* The oldest, but the other tasks of a multi-node job must not push out those that were lost, nor the
- * one that ended last. */
-static uint32_t find_expendable(const struct bytes *encoded, uint32_t latest_number)
+static bool is_last_of_its_step(const struct bytes *encoded, uint32_t position, uint32_t step)
+{
+	for (uint32_t i = position + 1; i < ATTEMPT_HISTORY_MAX; i++)
+		if (decode_attempt(encoded[i]).step == step)
+			return false;
+	return true;
+}
+
+/* The oldest, but nothing else records that a step's last attempt was lost, and so that its files are
+ * missing. Nor must the other tasks of a multi-node job push out those that were interrupted, or the one
+ * that ended last. */
+static uint32_t find_expendable(const struct bytes *encoded, const struct past_attempt *latest)
 {
 	for (uint32_t i = 0; i < ATTEMPT_HISTORY_MAX; i++) {
 		const struct past_attempt attempt = decode_attempt(encoded[i]);
 
-		if (attempt.number != latest_number)
+		if (attempt.cause == ATTEMPT_LOST && attempt.step != latest->step &&
+		    is_last_of_its_step(encoded, i, attempt.step))
+			continue;
+		if (attempt.number != latest->number)
 			return i;
 		if (!attempt_was_interrupted(&attempt) && !ended_last(encoded, i, attempt.ended_us))
 			return i;
@@ -149,7 +161,7 @@ struct bytes attempt_history_append(struct bytes history, const struct past_atte
 	struct bytes encoded[ATTEMPT_HISTORY_MAX];
 	const uint32_t count = split_history(history, encoded);
 	const bool is_full = count == ATTEMPT_HISTORY_MAX;
-	const uint32_t dropped = is_full ? find_expendable(encoded, attempt->number) : count;
+	const uint32_t dropped = is_full ? find_expendable(encoded, attempt) : count;
 	struct pack p = pack_message(&changed, is_full ? count : count + 1);
 
 	for (uint32_t i = 0; i < count; i++)

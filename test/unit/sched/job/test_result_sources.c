@@ -67,12 +67,31 @@ static void loss_on_an_earlier_worker_is_left_out(void **state)
 	assert_int_equal(sources[0].attempt.number, 3);
 }
 
+static void other_steps_push_no_loss_out_of_the_history(void **state)
+{
+	AUTO_BUFFER scratch = BUFFER_INIT(ATTEMPT_HISTORY_SIZE_MAX);
+	struct past_attempt attempt = {.number = 1, .cause = ATTEMPT_LOST}, found;
+	struct bytes history = attempt_history_append((struct bytes){0}, &attempt, &scratch);
+
+	(void)state;
+	for (uint32_t step = 1; step <= 2 * ATTEMPT_HISTORY_MAX; step++) {
+		attempt = (struct past_attempt){.number = step + 1, .step = step};
+		history = attempt_history_append(history, &attempt, &scratch);
+	}
+	assert_true(attempt_history_find(history, 1, &found));
+	attempt =
+		(struct past_attempt){.number = attempt.number + 1}; /* the lost step runs again */
+	history = attempt_history_append(history, &attempt, &scratch);
+	assert_false(attempt_history_find(history, 1, &found));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(newest_loss_comes_last),
 		cmocka_unit_test(loss_in_an_earlier_directory_is_left_out),
 		cmocka_unit_test(loss_on_an_earlier_worker_is_left_out),
+		cmocka_unit_test(other_steps_push_no_loss_out_of_the_history),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
