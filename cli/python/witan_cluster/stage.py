@@ -85,6 +85,8 @@ class Stage:
         except BlockingIOError:
             self.close()
             raise WitanError(f"another fetch() is copying the same job's results into {self.path.parent}") from None
+        except OSError:
+            pass  # some file systems have no locks
         for path in self.path.glob("*"):
             if match := FILE_NAME.fullmatch(path.name):
                 index, staged = int(match[1]), Staged(path, int(match[2]), match[3], match[4])
