@@ -148,8 +148,8 @@ struct job_status {
 	bool copy_is_pending, copy_has_failed;
 	bool output_is_denied;  /* to the caller. Encoded only if true. */
 	bool input_is_withheld; /* see sched/job/spec/job_stdin.h; likewise */
-	uint32_t
-		block_end; /* the first step after those that run beside `step`; 0 if there are none */
+	/* The first step after those that run beside `step`; 0 if there are none. */
+	uint32_t block_end;
 };
 
 /* A lost attempt never reported its output. Without a reason, the exit code is the attempt's own. */

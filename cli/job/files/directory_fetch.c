@@ -86,8 +86,7 @@ static void report_missing_steps(struct client *c, const char *job, struct id pa
 			snprintf(name, sizeof(name), "%u", step + 1);
 		fail(EXIT_OK,
 		     "the files from the directory of step %s are missing; `witan job fetch %s` "
-		     "gets "
-		     "any that it has saved for --download, and --step chooses one directory",
+		     "gets any that it has saved for --download, and --step chooses one directory",
 		     name, job);
 	}
 }
