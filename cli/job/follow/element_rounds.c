@@ -95,11 +95,15 @@ void element_rounds_start_taking_output(struct element_rounds *r)
 	announce(r);
 }
 
+/* The counts alone do not tell whether it has found all. The found ends can include later ones, and the
+ * counted ones can include elements that were cancelled before their turn, and so have no output. */
 void element_rounds_mark_output_taken(struct element_rounds *r)
 {
+	const bool has_found_started =
+		r->next_position >= r->counts.started || r->ended_before_round >= r->counts.ended;
+
 	r->taken_count = r->counts.ended;
-	r->has_unfound_ends =
-		r->ended_count < r->counts.ended || element_rounds_lacks_out_of_turn(r);
+	r->has_unfound_ends = !has_found_started || element_rounds_lacks_out_of_turn(r);
 }
 
 /* The command may be about to exit, so this waits for the response if the array could wait for it. */

@@ -368,20 +368,6 @@ uint32_t array_state_count_ended_records(const struct array_state *array)
 	return count;
 }
 
-uint32_t array_state_count_out_of_turn(const struct array_state *array)
-{
-	const struct job_entry *entry;
-	uint32_t count = 0, index;
-
-	if (array->highest_index < array->next_index)
-		return 0;
-	for (enum element_outcome outcome = 0; outcome < ELEMENT_UNSTARTED; outcome++)
-		TAILQ_FOREACH (entry, &array->ended[outcome].entries, link)
-			if (job_array_element_index(array->job, &array->range, entry->id, &index))
-				count += index >= array->next_index;
-	return count;
-}
-
 bool array_state_has_started(const struct array_state *array)
 {
 	const struct job_entry *entry;

@@ -156,8 +156,6 @@ void array_state_update(struct array_index *index, struct array_state *array,
 /* Elements with a record that have yet to start, or to start again. */
 uint32_t array_state_count_waiting_records(const struct array_state *array);
 uint32_t array_state_count_ended_records(const struct array_state *array);
-/* The elements from next_index on that have run and ended. */
-uint32_t array_state_count_out_of_turn(const struct array_state *array);
 /* Whether any element has ever been assigned. */
 bool array_state_has_started(const struct array_state *array);
 /* Elements that have yet to start, or to start again. */

@@ -461,9 +461,20 @@ static struct listing_cell array_next_index(const struct director *d,
 						 : array->next_index);
 }
 
-static struct listing_cell array_out_of_turn(const struct array_state *array)
+/* The elements that have run and ended, but are not where a client expects the started ones: below the
+ * next index or, once all have records, before as many as are waiting. */
+static struct listing_cell array_out_of_turn(const struct job_row *row)
 {
-	return array ? cell_number(array_state_count_out_of_turn(array)) : cell_nil();
+	const struct array_state *array = job_index_as_array(&row->d->jobs, row->entry);
+
+	if (!array)
+		return cell_nil();
+	const uint32_t started = row->counts.total - row->counts.waiting - row->counts.unreached;
+	uint32_t first = (uint32_t)array_next_index(row->d, array).number;
+
+	if (first > array->range.last && !job_array_at(&array->range, started, &first))
+		return cell_number(0);
+	return cell_number(arrays_count_ended_from(row->d, array, first));
 }
 
 /* --- Jobs --- */
@@ -679,8 +690,8 @@ static struct listing_cell job_cell(struct buffer *scratch, const void *context,
 		return job_actions_cell(scratch, row->d, row->entry, job, row->caller);
 	case JOB_COLUMN_ARRAY_NEXT: /* from there on, an element without a record has not started */
 		return array_next_index(row->d, job_index_as_array(&row->d->jobs, row->entry));
-	case JOB_COLUMN_ARRAY_OUT_OF_TURN: /* the elements from there on that have run and ended */
-		return array_out_of_turn(job_index_as_array(&row->d->jobs, row->entry));
+	case JOB_COLUMN_ARRAY_OUT_OF_TURN:
+		return array_out_of_turn(row);
 	case JOB_COLUMN_GANG_NODES:
 		return cell_if(job_spec_is_gang(spec), cell_number(spec->nodes ? spec->nodes : 1));
 	case JOB_COLUMN_TASK_CPU:

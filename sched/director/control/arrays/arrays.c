@@ -318,6 +318,28 @@ struct array_counts arrays_count_for_clients(const struct director *d,
 	return counts;
 }
 
+uint32_t arrays_count_ended_from(const struct director *d, const struct array_state *elements,
+				 uint32_t first)
+{
+	const struct job_array *range = &elements->range;
+	const struct job_entry *element;
+	uint32_t count = 0, index;
+
+	for (index = first; index < elements->next_index && index <= range->last;
+	     index = job_array_next(range, index)) {
+		element = job_index_find(&d->jobs, job_array_element_id(elements->job, index));
+		count += element && element->ended && element->attempt > 0;
+	}
+	if (elements->highest_index < elements->next_index)
+		return count;
+	/* Few of the further indexes have a record. */
+	for (enum element_outcome outcome = 0; outcome < ELEMENT_UNSTARTED; outcome++)
+		TAILQ_FOREACH (element, &elements->ended[outcome].entries, link)
+			if (job_array_element_index(elements->job, range, element->id, &index))
+				count += index >= elements->next_index;
+	return count;
+}
+
 const char *arrays_progress_text(const struct director *d, const struct job_entry *entry,
 				 const struct job *array, char out[REASON_TEXT_MAX])
 {

@@ -74,6 +74,9 @@ struct array_counts arrays_count_elements(const struct director *d, const struct
 struct array_counts arrays_count_for_clients(const struct director *d,
 					     const struct job_entry *entry,
 					     const struct job *array);
+/* The elements that have run and ended, from the index `first` on. That must not exceed next_index. */
+uint32_t arrays_count_ended_from(const struct director *d, const struct array_state *elements,
+				 uint32_t first);
 
 /* Format those counts. Returns `out`. */
 const char *arrays_progress_text(const struct director *d, const struct job_entry *entry,
