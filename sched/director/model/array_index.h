@@ -57,6 +57,12 @@ struct index_stack {
 	bool is_current; /* otherwise it is empty, and is filled from the records when it is needed */
 };
 
+enum output_reader {
+	OUTPUT_READER_NONE,
+	OUTPUT_READER_ACTIVE,
+	OUTPUT_READER_SILENT, /* it is slow, stopped or gone */
+};
+
 struct array_state {
 	struct id job;
 	struct job_entry *entry; /* the array's own; NULL until its record is loaded */
@@ -72,10 +78,10 @@ struct array_state {
 	bool may_have_results;          /* see job_may_have_results(); of any element */
 	uint32_t output_count;          /* of the ended elements that have printed something */
 	uint64_t last_output_us;        /* the latest end of one with results.output_bytes */
-	uint64_t taken_us;      /* a client has taken the output of the ends up to this stamp */
-	bool has_output_reader; /* now; for control/arrays/array_readers.h to set */
-	uint32_t next_index;    /* lowest index that may not have a record */
-	uint32_t highest_index; /* no higher index has a record */
+	uint64_t taken_us; /* a client has taken the output of the ends up to this stamp */
+	enum output_reader output_reader; /* for control/arrays/array_readers.h to set */
+	uint32_t next_index;              /* lowest index that may not have a record */
+	uint32_t highest_index;           /* no higher index has a record */
 	/* While it `follows`, only elements below this index may start without a record. */
 	uint32_t cleared_index;
 	bool follows; /* see sched/director/control/arrays/corresponding.h */

@@ -13,26 +13,32 @@
 #include "sched/director/control/txn.h"
 #include "sched/proto/exec/output_hold.h"
 
-#define READERS_MAX    1024u /* further arrays do not wait */
-#define MARKS_MAX      1024u
-#define SILENCE_MAX_US (OUTPUT_HOLD_MAX_S * SECOND_US)
+#define READERS_MAX     1024u /* further arrays do not wait */
+#define MARKS_MAX       1024u
+#define SILENT_AFTER_US (30 * SECOND_US) /* well above a round and a failover */
+#define SILENCE_MAX_US  (OUTPUT_HOLD_MAX_S * SECOND_US)
 
-#define COST_LIMIT     UINT64_C(1000000)
+#define COST_LIMIT      UINT64_C(1000000)
 /* The limit is this part of a worker's spool_max, or of the number of outputs that it keeps. */
 #define SPOOL_DIVISOR 4u
 #define UNREAD_MAX    2500u
 
+struct output_cost {
+	uint64_t all;
+	uint64_t unkept; /* of output that is not needed, and so could be lost */
+};
+
 struct reader_mark {
 	uint32_t end_count;
-	uint64_t total_cost; /* of that many ends */
-	uint64_t ended_us;   /* of the last of them */
+	struct output_cost total_cost; /* of that many ends */
+	uint64_t ended_us;             /* of the last of them */
 };
 
 struct array_reader {
 	struct id array;
 	uint64_t heard_us;
 	uint32_t counted_ends;
-	uint64_t total_cost, taken_cost;
+	struct output_cost total_cost, taken_cost;
 	uint32_t taken_ends;       /* that `taken_cost` covers */
 	uint64_t taken_us;         /* the stamp of the last of them */
 	uint64_t announced_cost;   /* the workers know that so much has been taken */
@@ -61,28 +67,56 @@ static void set_waiting(struct director *d, struct array_state *array, bool awai
 	array_index_mark_dirty(&d->jobs.arrays, array);
 }
 
+static void set_reader_state(struct director *d, struct array_state *array,
+			     enum output_reader state)
+{
+	if (array->output_reader == state)
+		return;
+	array->output_reader = state;
+	result_quota_job_changed(d, array->entry);
+}
+
 /* --- Costs --- */
 
 /* Output that fits the record lasts as long as that, but the history drops failed elements early. */
-static uint64_t cost_of(const struct director *d, const struct job_entry *entry)
+static uint64_t cost_of(const struct director *d, const struct job *job)
 {
 	const uint64_t least = COST_LIMIT / UNREAD_MAX;
-	struct job job;
 
-	if (txn_read_job(d, entry, &job) != OK || job.attempt == 0)
-		return 0;
-	if (job.out_size <= job.out_tail.len && job.err_size <= job.err_tail.len &&
-	    job_spec_step_count(&job.spec) == 1)
-		return job_succeeded(&job) ? 0 : least;
-	const struct worker_entry *worker = worker_table_find(&d->workers, job.worker);
+	if (job->out_size <= job->out_tail.len && job->err_size <= job->err_tail.len &&
+	    job_spec_step_count(&job->spec) == 1)
+		return job_succeeded(job) ? 0 : least;
+	const struct worker_entry *worker = worker_table_find(&d->workers, job->worker);
 	const uint64_t limit = worker ? worker->spool_max / SPOOL_DIVISOR : 0;
-	const double size = (double)job.out_size + (double)job.err_size;
+	const double size = (double)job->out_size + (double)job->err_size;
 
 	if (limit == 0)
 		return least;
 	if (size >= (double)limit)
 		return COST_LIMIT;
 	return max_u64(least, (uint64_t)(size / (double)limit * (double)COST_LIMIT));
+}
+
+static void add_cost(const struct director *d, const struct job_entry *entry,
+		     struct output_cost *total)
+{
+	struct job job;
+
+	if (txn_read_job(d, entry, &job) != OK || job.attempt == 0)
+		return;
+	const uint64_t cost = cost_of(d, &job);
+	const bool has_nothing_to_lose = job_succeeded(&job) && job.out_size + job.err_size == 0;
+
+	total->all += cost;
+	if (job.results.output_bytes == 0 && !has_nothing_to_lose)
+		total->unkept += cost;
+}
+
+static bool is_far_behind(const struct array_reader *reader, enum output_reader state)
+{
+	if (state == OUTPUT_READER_SILENT)
+		return reader->total_cost.unkept - reader->taken_cost.unkept >= COST_LIMIT;
+	return reader->total_cost.all - reader->taken_cost.all >= COST_LIMIT;
 }
 
 /* Each list is in the order of the ends. Moves the cursor of the list with the latest. */
@@ -122,7 +156,8 @@ static void count_new_ends(const struct director *d, const struct array_state *a
 {
 	const struct job_entry *cursors[ELEMENT_OUTCOME_COUNT], *entry;
 	uint32_t end_count = count_ends(array);
-	uint64_t cost = 0, ended_us = 0;
+	const uint64_t old_cost = reader->total_cost.all;
+	uint64_t ended_us = 0;
 
 	for (uint32_t i = 0; i < ELEMENT_OUTCOME_COUNT && end_count > reader->counted_ends; i++) {
 		cursors[i] = job_list_last(&array->ended[i]);
@@ -133,12 +168,11 @@ static void count_new_ends(const struct director *d, const struct array_state *a
 		return;
 	for (uint64_t left = min_u64(end_count - reader->counted_ends, UNREAD_MAX);
 	     left > 0 && (entry = take_latest(cursors)); left--) {
-		cost += cost_of(d, entry);
+		add_cost(d, entry, &reader->total_cost);
 		ended_us = max_u64(ended_us, entry->ended_us);
 	}
 	reader->counted_ends = end_count;
-	reader->total_cost += cost;
-	if (cost > 0)
+	if (reader->total_cost.all > old_cost)
 		add_mark(reader, ended_us);
 }
 
@@ -185,9 +219,9 @@ static struct array_reader *find_reader(const struct director *d, struct id arra
 static void announce_taken(struct director *d, const struct array_state *array,
 			   struct array_reader *reader)
 {
-	if (reader->announced_cost == reader->taken_cost || array->last_output_us == 0)
+	if (reader->announced_cost == reader->taken_cost.all || array->last_output_us == 0)
 		return;
-	reader->announced_cost = reader->taken_cost;
+	reader->announced_cost = reader->taken_cost.all;
 	result_quota_job_changed(d, array->entry);
 	result_retention_notify(d, array->job);
 }
@@ -197,7 +231,7 @@ static void remove_reader(struct director *d, struct array_reader *reader)
 	struct array_state *array = find_array(d, reader->array);
 
 	if (array) {
-		array->has_output_reader = false;
+		set_reader_state(d, array, OUTPUT_READER_NONE);
 		set_waiting(d, array, false);
 	}
 	free(reader->marks);
@@ -229,7 +263,7 @@ void array_readers_note_position(struct director *d, struct array_state *array,
 			.array = array->job,
 			.counted_ends = (uint32_t)min_u64(taken_count, count_ends(array))};
 	}
-	array->has_output_reader = true;
+	set_reader_state(d, array, OUTPUT_READER_ACTIVE);
 	reader->heard_us = d->now_us;
 	forget_rewound_stamps(d, reader);
 	drop_taken_marks(reader, taken_count);
@@ -239,7 +273,7 @@ void array_readers_note_position(struct director *d, struct array_state *array,
 	if (taken_count < reader->taken_ends)
 		return;
 	array->taken_us = reader->taken_us;
-	if (reader->taken_cost - reader->announced_cost >= COST_LIMIT / 2)
+	if (reader->taken_cost.all - reader->announced_cost >= COST_LIMIT / 2)
 		announce_taken(d, array, reader);
 }
 
@@ -265,7 +299,11 @@ static void array_readers_turn(struct director *d)
 		}
 		forget_rewound_stamps(d, reader);
 		count_new_ends(d, array, reader);
-		set_waiting(d, array, reader->total_cost - reader->taken_cost >= COST_LIMIT);
+		if (d->now_us >= reader->heard_us + SILENT_AFTER_US) {
+			set_reader_state(d, array, OUTPUT_READER_SILENT);
+			announce_taken(d, array, reader);
+		}
+		set_waiting(d, array, is_far_behind(reader, array->output_reader));
 	}
 }
 
@@ -273,9 +311,14 @@ static uint64_t array_readers_deadline_us(const struct director *d)
 {
 	uint64_t deadline_us = UINT64_MAX;
 
-	for (uint32_t i = 0; i < d->array_readers->count; i++)
-		deadline_us = min_u64(deadline_us,
-				      d->array_readers->readers[i].heard_us + SILENCE_MAX_US);
+	for (uint32_t i = 0; i < d->array_readers->count; i++) {
+		const struct array_reader *reader = &d->array_readers->readers[i];
+		const struct array_state *array = find_array(d, reader->array);
+		const bool is_active = array && array->output_reader == OUTPUT_READER_ACTIVE;
+
+		deadline_us = min_u64(deadline_us, reader->heard_us + (is_active ? SILENT_AFTER_US
+										 : SILENCE_MAX_US));
+	}
 	return deadline_us;
 }
 

@@ -457,6 +457,42 @@ static const struct worker_entry *find_blocking_worker(const struct director *d,
 	return usable < wanted ? full : NULL;
 }
 
+/* Whether a client gathers the array, and has yet to take or confirm what it can of the ended elements. */
+static bool awaits_gathering(const struct director *d, const struct array_state *array)
+{
+	const uint32_t ended = array->progress.succeeded + array->progress.failed +
+			       array_state_count_ended_records(array);
+	const uint64_t serving_us = d->now_us - d->serving_since_us;
+	const bool predates_director = array->started_us + serving_us < d->wall_us;
+
+	if (array->output_reader == OUTPUT_READER_SILENT)
+		return true;
+	if (array->awaited_end == 0)
+		return predates_director && serving_us < GATHERING_RENEWAL_US;
+	return array->awaited_end <= ended && d->now_us < array->awaited_us + GATHERING_SILENCE_US;
+}
+
+static bool holds_results(const struct director *d, const struct array_state *array)
+{
+	for (uint32_t i = 0; i < RESULTS_ELEMENT_LISTS; i++)
+		for (const struct job_entry *entry = job_list_first(results_element_list(array, i));
+		     entry; entry = job_list_next(entry))
+			if (file_need(d, entry, FILE_RESULTS).for_owner)
+				return true;
+	return false;
+}
+
+/* Whether the flow is that of an array whose own client could make room. */
+static bool awaits_own_client(const struct director *d, const struct job_flow *flow)
+{
+	const struct job_entry *entry = job_index_find(&d->jobs, flow->array);
+	const struct array_state *array = entry ? job_index_as_array(&d->jobs, entry) : NULL;
+
+	if (!array || array->awaited_end == 0 || !awaits_gathering(d, array))
+		return false;
+	return flow->needs_output_room || holds_results(d, array);
+}
+
 bool result_quota_wait_reason(const struct director *d, const struct job_flow *flow,
 			      char out[REASON_TEXT_MAX])
 {
@@ -473,6 +509,11 @@ bool result_quota_wait_reason(const struct director *d, const struct job_flow *f
 		snprintf(out, REASON_TEXT_MAX,
 			 "%s on %.36s; fetch or delete those, which `witan jobs --results` lists",
 			 result_shortage_text(shortage), worker_entry_name(worker, name));
+	else if (awaits_own_client(d, flow))
+		snprintf(out, REASON_TEXT_MAX,
+			 "%s; if the command that follows the array is stopped or gone, `witan job "
+			 "fetch %.8s --results DIR` makes room",
+			 result_shortage_text(shortage), id_text(flow->array).s);
 	else if (shortage == SHORTAGE_RECORDS)
 		snprintf(out, REASON_TEXT_MAX, "%s; " REMEDY, result_shortage_text(shortage));
 	else if (shortage == SHORTAGE_OUTPUT_RECORDS)
@@ -517,19 +558,6 @@ static void add_array(const struct director *d, const struct array_state *array,
 				result_usage_add_job(results, d, entry);
 		}
 	}
-}
-
-/* Whether a client gathers the array, and has yet to confirm what it can of the ended elements. */
-static bool awaits_gathering(const struct director *d, const struct array_state *array)
-{
-	const uint32_t ended = array->progress.succeeded + array->progress.failed +
-			       array_state_count_ended_records(array);
-	const uint64_t serving_us = d->now_us - d->serving_since_us;
-	const bool predates_director = array->started_us + serving_us < d->wall_us;
-
-	if (array->awaited_end == 0)
-		return predates_director && serving_us < GATHERING_RENEWAL_US;
-	return array->awaited_end <= ended && d->now_us < array->awaited_us + GATHERING_SILENCE_US;
 }
 
 /* Leaves out those that await gathering. */
@@ -601,16 +629,6 @@ static bool is_idle(const struct array_state *array)
 	return array && array->entry && array->entry->state == JOB_QUEUED &&
 	       job_entry_is_committed(array->entry) && array->active.count == 0 &&
 	       array->pending_writes == 0 && array_state_can_start(array);
-}
-
-static bool holds_results(const struct director *d, const struct array_state *array)
-{
-	for (uint32_t i = 0; i < RESULTS_ELEMENT_LISTS; i++)
-		for (const struct job_entry *entry = job_list_first(results_element_list(array, i));
-		     entry; entry = job_list_next(entry))
-			if (file_need(d, entry, FILE_RESULTS).for_owner)
-				return true;
-	return false;
 }
 
 static void fail_array(struct director *d, const struct array_state *array,

@@ -1,7 +1,7 @@
 /* Bounds the needed results (file_need.h). A job that saves results waits while there is no room for
  * them (sched/director/placement/result_room.h). A merged download needs an array to have ended, so
  * one that would wait only for unfinished arrays fails instead, unless a client that gathers them
- * element by element has yet to catch up.
+ * element by element has yet to catch up, or its reader has been silent for less than an hour.
  *
  * Unread output has the same kind of quotas, apart from those. Only arrays that have some wait for them. */
 #pragma once

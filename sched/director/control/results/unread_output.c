@@ -44,7 +44,7 @@ uint64_t unread_output_record_report(const struct director *d, struct job *job, 
 
 	if (!array || array->results.is_output_unwanted || is_room_exhausted(d, array, worker))
 		return 0;
-	if (report->results_bytes > 0 && !array->has_output_reader)
+	if (report->results_bytes > 0 && array->output_reader == OUTPUT_READER_NONE)
 		return 0;
 	job->results.output_bytes += report->out_size + report->err_size;
 	job->results.keep_s = (uint32_t)max_u64(job->results.keep_s, report->results_keep_s);
@@ -54,7 +54,7 @@ uint64_t unread_output_record_report(const struct director *d, struct job *job, 
 bool unread_output_may_grow(const struct director *d, const struct array_state *array)
 {
 	return file_is_needed(d, array->entry, FILE_UNREAD_OUTPUT) &&
-	       !array->results.is_output_unwanted && !array->has_output_reader;
+	       !array->results.is_output_unwanted && array->output_reader != OUTPUT_READER_ACTIVE;
 }
 
 static struct pending_batch *stage_as_cache(struct director *d, struct job_entry *entry,

@@ -25,7 +25,7 @@ struct pending_batch *unread_output_stage_release(struct director *d, struct job
 struct pending_batch *unread_output_stage_read(struct director *d, struct job_entry *entry,
 					       struct job *array);
 
-/* Whether the array has needed output, and no client will take that of its further elements. */
+/* Whether the array has needed output, and no client is taking that of its further elements. */
 bool unread_output_may_grow(const struct director *d, const struct array_state *array);
 
 /* Whether the array's record outlasts the history's limit on jobs, for small output. As many again may,

@@ -107,6 +107,7 @@ static void unread_failures_make_it_wait_until_the_client_has_taken_them(void **
 	assert_true(has_started(w, array, next));
 }
 
+/* The history would drop those failures. */
 static void it_waits_an_hour_for_a_silent_client(void **state)
 {
 	struct world *w = *state;

@@ -1,6 +1,7 @@
 /* An array's unread output is needed for a term, and the records of its elements have a quota. */
 #include "sched/api/files.h"
 #include "sched/director/control/context.h"
+#include "sched/director/control/queue/wait_reason.h"
 #include "sched/director/control/results/file_need.h"
 #include "sched/director/control/txn.h"
 #include "test/unit/sched/director_talk.h"
@@ -250,6 +251,86 @@ static void an_array_whose_records_fill_their_quota_fails(void **state)
 		assert_true(is_needed(w, array, index));
 }
 
+static void pass_connected(struct world *w, uint32_t seconds)
+{
+	for (uint32_t i = 0; i < seconds; i += 5) {
+		pass(w, 5, SECOND_US);
+		world_connect(w, 0);
+	}
+}
+
+static void expect_advice_to_fetch(struct world *w, struct id array)
+{
+	const struct director *d = w->director[w->leader];
+	char reason[REASON_TEXT_MAX], advice[64];
+
+	snprintf(advice, sizeof(advice), "`witan job fetch %.8s --results DIR`", id_text(array).s);
+	wait_reason_queued(d, job_index_find(&d->jobs, array), reason);
+	assert_non_null(strstr(reason, advice));
+}
+
+/* One element has so much output that the array waits for its reader. */
+static struct id submit_paused_array(struct world *w, uint32_t count)
+{
+	const struct id array = submit_array(w, count);
+
+	worker_table_find(&w->director[w->leader]->workers, w->worker[0].id)->spool_max = 4 * LARGE;
+	announce_taken(w, array, 0, false);
+	assert_in_range(run_elements(w, array, LARGE), 1, 2);
+	return array;
+}
+
+/* Returns the index of the last element that has started. */
+static uint32_t run_further_elements(struct world *w, struct id array)
+{
+	uint32_t last = 2;
+
+	(void)end_element(w, array, last, LARGE); /* it may have ended before the pause */
+	while (end_element(w, array, last + 1, LARGE))
+		last++;
+	return last;
+}
+
+static void an_array_goes_on_without_a_silent_reader_and_keeps_its_output(void **state)
+{
+	struct world *w = *state;
+	const struct id array = submit_paused_array(w, 6);
+
+	expect_advice_to_fetch(w, array);
+	pass_connected(w, 35);
+	assert_int_equal(run_further_elements(w, array), 6);
+	for (uint32_t index = 1; index <= 6; index++)
+		assert_true(is_needed(w, array, index));
+}
+
+static void at_the_quota_it_waits_an_hour_for_a_silent_reader(void **state)
+{
+	struct world *w = *state;
+	const struct id array = submit_paused_array(w, 100);
+
+	pass_connected(w, 35);
+	assert_in_range(run_further_elements(w, array), 3, 99);
+	pass_connected(w, 55 * 60);
+	assert_int_equal(look(w, array).state, JOB_QUEUED);
+	expect_advice_to_fetch(w, array);
+	pass_connected(w, 6 * 60);
+	assert_int_equal(look(w, array).state, JOB_FAILED);
+}
+
+static void a_reader_that_returns_makes_room_at_the_quota(void **state)
+{
+	struct world *w = *state;
+	const struct id array = submit_paused_array(w, 100);
+
+	pass_connected(w, 35);
+	const uint32_t last = run_further_elements(w, array);
+
+	pass_connected(w, 300);
+	announce_taken(w, array, last, false);
+	pass(w, 2, SECOND_US);
+	assert_true(end_element(w, array, last + 1, LARGE));
+}
+
 static void an_array_that_prints_little_does_not_wait_for_that_quota(void **state)
 {
 	struct world *w = *state;
@@ -407,6 +488,13 @@ int main(void)
 		cmocka_unit_test_setup_teardown(the_term_counts_seven_days_of_running_time,
 						open_world, close_world),
 		cmocka_unit_test_setup_teardown(an_array_whose_records_fill_their_quota_fails,
+						open_world, close_world),
+		cmocka_unit_test_setup_teardown(
+			an_array_goes_on_without_a_silent_reader_and_keeps_its_output, open_world,
+			close_world),
+		cmocka_unit_test_setup_teardown(at_the_quota_it_waits_an_hour_for_a_silent_reader,
+						open_world, close_world),
+		cmocka_unit_test_setup_teardown(a_reader_that_returns_makes_room_at_the_quota,
 						open_world, close_world),
 		cmocka_unit_test_setup_teardown(
 			an_array_that_prints_little_does_not_wait_for_that_quota, open_world,
