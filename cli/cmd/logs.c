@@ -7,6 +7,7 @@
 #include "cli/cmd/common.h"
 #include "cli/job/follow/array_follow.h"
 #include "cli/job/follow/follow.h"
+#include "cli/job/follow/unprinted_output.h"
 #include "cli/job/submit/parse_time.h"
 #include "cli/job/sweep/failed_elements.h"
 #include "core/base/bytes_ops.h"
@@ -105,10 +106,13 @@ static int print_elements(struct client *c, const struct follow_options *follow,
 		return fail(EXIT_ERROR, "stopped after %u indexes; continue with --indexes %u-%u",
 			    ARRAY_LOGS_MAX, logs.next_index,
 			    only_failed ? selected->last : logs.next_index + ARRAY_LOGS_MAX - 1);
-	if (logs.lost > 0)
-		return fail(EXIT_ERROR, "the output of %u elements is no longer available in full",
-			    logs.lost);
-	return EXIT_OK;
+	if (logs.unreachable > 0)
+		array_report_unreachable(follow->job, logs.unreachable);
+	if (logs.lost == 0)
+		return logs.unreachable > 0 ? EXIT_ERROR : EXIT_OK;
+	fail(EXIT_ERROR, "the output of %u elements is no longer available in full", logs.lost);
+	unprinted_output_mention(follow->job);
+	return EXIT_ERROR;
 }
 
 /* Append those of the indexes that `selected` has, as job_array_parse_list() reads them. */

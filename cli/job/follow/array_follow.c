@@ -18,6 +18,7 @@
 #include "cli/job/follow/early_output.h"
 #include "cli/job/follow/live_progress.h"
 #include "cli/job/follow/started_elements.h"
+#include "cli/job/follow/unprinted_output.h"
 #include "core/base/limits.h"
 #include "sched/api/files.h"
 
@@ -103,6 +104,14 @@ void array_reading_end(struct client *c, const struct follow_options *options, b
 		   RELEASE_TIMEOUT_MS);
 	c->interrupted = interrupted;
 	memcpy(c->error, error, sizeof(error));
+}
+
+void array_report_unreachable(struct id array, uint32_t count)
+{
+	fail(EXIT_OK,
+	     "the output of %u %s is on a worker that does not answer; `witan logs %.8s` prints it "
+	     "once the worker is back",
+	     count, count == 1 ? "element" : "elements", id_text(array).s);
 }
 
 /* --- Rounds --- */
@@ -322,6 +331,14 @@ static bool is_stdout_discarded(void)
 	       S_ISCHR(out.st_mode) && out.st_rdev == null.st_rdev;
 }
 
+/* A reader that closes it, like `head`, wants no more. */
+static bool is_stdout_pipe(void)
+{
+	struct stat out;
+
+	return fstat(STDOUT_FILENO, &out) == 0 && (S_ISFIFO(out.st_mode) || S_ISSOCK(out.st_mode));
+}
+
 static int begin_first_round(struct element_rounds *rounds)
 {
 	const int code = element_rounds_begin(rounds);
@@ -337,7 +354,7 @@ static int take_all_output(struct array_follower *f)
 	const struct follow_options *options = f->output.options;
 	uint32_t unused;
 
-	early_output_begin(&f->early_output);
+	early_output_begin(&f->early_output, &f->ordered);
 	array_reading_begin(c, options->job);
 	int code = follow_while_running(f);
 
@@ -356,7 +373,11 @@ static int take_all_output(struct array_follower *f)
 		code = array_output_print_retried(&f->output);
 	if (*options->interrupted)
 		code = EXIT_INTERRUPTED;
-	array_reading_end(c, options, code == EXIT_OK && !f->output.is_closed);
+	if (!f->output.is_closed || code == EXIT_INTERRUPTED || !is_stdout_pipe())
+		unprinted_output_save(&f->ordered, &f->rounds.job);
+	array_reading_end(c, options,
+			  code == EXIT_OK && !f->output.is_closed &&
+				  f->output.unreachable_count == 0);
 	f->output.is_lost = f->output.is_lost || code == EXIT_ERROR;
 	return code == EXIT_ERROR ? EXIT_OK : code;
 }
@@ -377,13 +398,22 @@ static int follow_elements(struct array_follower *f)
 	return f->download ? follow_while_running(f) : EXIT_OK;
 }
 
+static void report_lost_output(const struct array_output *output)
+{
+	if (output->unreachable_count > 0)
+		array_report_unreachable(output->options->job, output->unreachable_count);
+	if (output->unreachable_count == 0 || output->has_gone)
+		fail(EXIT_OK, "the output of some elements is no longer available; submit them "
+			      "again to get it");
+}
+
 static int follow_to_end(struct array_follower *f, struct follow_result *out)
 {
 	struct follow_options parent = *f->output.options;
 	int code = follow_elements(f);
 
 	early_output_fini(&f->early_output);
-	element_rounds_leave(&f->rounds);
+	element_rounds_leave(&f->rounds, client_is_interrupted(f->rounds.c));
 	if (code != EXIT_OK || f->output.is_closed) {
 		*out = (struct follow_result){.stdout_closed = f->output.is_closed};
 		return code;
@@ -394,8 +424,7 @@ static int follow_to_end(struct array_follower *f, struct follow_result *out)
 	out->output_cut = f->output.is_cut;
 	if (f->output.is_lost && out->state != JOB_CANCELLED) {
 		out->output_lost = true;
-		fail(EXIT_OK, "the output of some elements is no longer available; submit them "
-			      "again to get it");
+		report_lost_output(&f->output);
 	}
 	return code;
 }
@@ -482,6 +511,7 @@ int follow_array_logs(struct client *c, const struct follow_options *options,
 	if (has_printed_all && (had_ended || has_followed_to_end(&output)))
 		(void)release_output(&rounds, RESULTS_UNCONFIRMED);
 	out->lost = output.incomplete_count;
+	out->unreachable = output.unreachable_count;
 	element_rounds_fini(&rounds);
 	return code;
 }

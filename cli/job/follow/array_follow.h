@@ -17,12 +17,16 @@ void array_reading_finish(const struct element_rounds *rounds);
 MUST_USE int follow_array(struct client *c, const struct follow_options *options, bool stages_files,
 			  struct follow_result *out);
 
+/* Says that the output of so many elements is missing only until their worker returns. */
+void array_report_unreachable(struct id array, uint32_t count);
+
 /* Indexes for one call. */
 #define ARRAY_LOGS_MAX 10000u
 
 struct array_logs {
-	uint32_t lost;       /* elements whose output is incomplete or gone */
-	uint32_t next_index; /* the first that ARRAY_LOGS_MAX left out, or 0 */
+	uint32_t lost;        /* elements whose output is incomplete or gone */
+	uint32_t unreachable; /* others, whose worker may return */
+	uint32_t next_index;  /* the first that ARRAY_LOGS_MAX left out, or 0 */
 };
 
 /* Print the output of the `selected` elements, or of all if that is NULL. Each line starts with its

@@ -64,9 +64,13 @@ static bool is_taken(const struct array_output *a, uint32_t position)
 
 static void add_result(struct array_output *a, const struct follow_result *result)
 {
-	a->incomplete_count += follow_has_gap(result);
+	a->incomplete_count += result->output_has_gone || result->output_cut;
+	a->unreachable_count +=
+		result->output_lost && !result->output_has_gone && !result->output_cut;
+	a->has_gone = a->has_gone || result->output_has_gone;
 	a->is_lost = a->is_lost || result->output_lost;
-	a->rounds->has_missed_output |= result->worker_is_silent;
+	a->rounds->has_missed_output |=
+		result->worker_is_silent || (result->output_lost && !result->output_has_gone);
 	a->is_cut = a->is_cut || result->output_cut;
 	if (result->worker_is_silent && (!a->options->until_end || a->rounds->counts.has_ended))
 		(void)!buffer_append(&a->silent_workers,
@@ -159,7 +163,8 @@ static void count_forgotten(struct array_output *a, uint32_t position)
 		element_writer_close(&writer, true);
 	}
 	if (!writer.has_failed)
-		add_result(a, &(struct follow_result){.output_lost = true});
+		add_result(a,
+			   &(struct follow_result){.output_lost = true, .output_has_gone = true});
 }
 
 /* --- Batches --- */

@@ -15,8 +15,9 @@ struct array_output {
 	struct ordered_output *ordered;
 	uint32_t followed_position; /* batches leave this element to array_output_follow() */
 
-	uint32_t incomplete_count; /* of elements */
-	bool is_lost, is_cut;      /* as in struct follow_result */
+	uint32_t incomplete_count;      /* of elements */
+	uint32_t unreachable_count;     /* of other elements, whose worker may return */
+	bool is_lost, has_gone, is_cut; /* as in struct follow_result */
 	bool is_closed;
 	uint32_t succeeded_count; /* of elements, when they were read; only without `ordered` */
 	/* By position: one more than the attempt whose output was taken, if that did not succeed; or 0. */

@@ -11,6 +11,8 @@
 #include "cli/base/fail.h"
 #include "cli/client/arguments.h"
 #include "cli/job/follow/open_holds.h"
+#include "cli/job/follow/ordered_output.h"
+#include "cli/job/follow/unprinted_output.h"
 #include "core/base/grow.h"
 #include "core/base/minmax.h"
 #include "core/base/must.h"
@@ -62,6 +64,7 @@ struct visit_report {
 struct visit_reports {
 	struct visit_report latest[2]; /* by `count` */
 	_Atomic uint32_t count;
+	_Atomic bool confirms, takes_output; /* as in the command's rounds */
 };
 
 void early_output_init(struct early_output *e, struct element_rounds *rounds,
@@ -427,18 +430,51 @@ static void run_stand_in(void *context, struct client *c)
 	struct early_output *e = context;
 	const uint32_t report_count = e->reports->count;
 	const struct visit_report *report = &e->reports->latest[report_count % 2];
+	static struct element_rounds own_rounds;
 
+	if (!e->is_stand_in) {
+		element_rounds_init(&own_rounds, c, e->rounds->job.job);
+		e->rounds = &own_rounds;
+	}
 	if (!e->is_stand_in || e->report_count != report_count) {
 		e->is_stand_in = true;
 		e->followed_position = NULL;
-		e->rounds->c = c;
 		e->report_count = report_count;
 		take_report(e, report);
 	}
 	stand_in_for(e, report);
 }
 
-void early_output_begin(struct early_output *e)
+static void leave_for_command(const struct early_output *e, struct client *c)
+{
+	struct element_rounds rounds;
+
+	element_rounds_init(&rounds, c, e->rounds->job.job);
+	rounds.confirms = e->reports->confirms;
+	rounds.takes_output = e->reports->takes_output;
+	if (c->fd >= 0 || client_reconnect(c, 0))
+		element_rounds_leave(&rounds, true);
+	element_rounds_fini(&rounds);
+}
+
+static void finish_for_command(void *context, struct client *c)
+{
+	const struct early_output *e = context;
+
+	if (e->ordered != NULL)
+		unprinted_output_save(e->ordered, e->elements);
+	leave_for_command(e, c);
+}
+
+static void report_roles(struct early_output *e)
+{
+	if (e->reports == NULL)
+		return;
+	e->reports->confirms = e->rounds->confirms;
+	e->reports->takes_output = e->rounds->takes_output;
+}
+
+void early_output_begin(struct early_output *e, struct ordered_output *ordered)
 {
 	void *memory = mmap(NULL, sizeof(*e->reports), PROT_READ | PROT_WRITE,
 			    MAP_SHARED | MAP_ANONYMOUS, -1, 0);
@@ -449,7 +485,14 @@ void early_output_begin(struct early_output *e)
 		return;
 	e->reports = memory;
 	e->reports->latest[0].next_ms = e->next_visit_ms;
-	open_holds_start_task(e->rounds->c, run_stand_in, e);
+	e->ordered = ordered;
+	e->elements = &e->rounds->job;
+	report_roles(e);
+	open_holds_start_task(e->rounds->c,
+			      &(struct open_holds_task){.run = run_stand_in,
+							.finish = finish_for_command,
+							.context = e,
+							.kept_fd = ordered ? ordered->fd : -1});
 }
 
 /* --- Copying --- */
@@ -545,6 +588,7 @@ static void copy_some(struct early_output *e, struct held_attempt_output *a)
 
 void early_output_run(struct early_output *e)
 {
+	report_roles(e);
 	if (e->count > 0)
 		release_due(e);
 	if (monotonic_ms() >= e->next_visit_ms)

@@ -5,7 +5,8 @@
  * copies large output to a temporary file. follow_job() begins such an attempt with that copy.
  *
  * While the command is stopped, or busy with a long round, a stand-in in its child process (open_holds.h) holds
- * the attempts instead, including those that have ended. It copies nothing.
+ * the attempts instead, including those that have ended. It copies nothing. If the command is killed, the stand-in
+ * does what an interrupted command would: it tells the director, and saves the output that waits to be printed.
  *
  * Failures need no handling: the next visit tries again, and a reader reports any gap. */
 #pragma once
@@ -14,6 +15,7 @@
 #include "cli/job/follow/output_copy.h"
 
 struct held_attempt_output;
+struct ordered_output;
 struct visit_reports;
 
 struct early_output {
@@ -22,7 +24,9 @@ struct early_output {
 	uint32_t count, capacity;
 	const uint32_t *followed_position;
 	int64_t next_visit_ms;
-	struct visit_reports *reports; /* shared with the stand-in; NULL if there is none */
+	struct visit_reports *reports;       /* shared with the stand-in; NULL if there is none */
+	struct ordered_output *ordered;      /* may be NULL */
+	const struct job_elements *elements; /* the command's; a stand-in has rounds of its own */
 	bool is_stand_in;
 	uint32_t report_count; /* of a stand-in: the reports that it knows of */
 	bool has_warned;
@@ -31,8 +35,8 @@ struct early_output {
 /* The caller itself follows the element at `*followed_position`, which may be NULL. */
 void early_output_init(struct early_output *e, struct element_rounds *rounds,
 		       const uint32_t *followed_position);
-/* Tells the director that the caller takes the output, and starts the stand-in. */
-void early_output_begin(struct early_output *e);
+/* Tells the director that the caller takes the output, and starts the stand-in. `ordered` may be NULL. */
+void early_output_begin(struct early_output *e, struct ordered_output *ordered);
 /* Ends all holds. */
 void early_output_fini(struct early_output *e);
 

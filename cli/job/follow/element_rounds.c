@@ -107,7 +107,7 @@ void element_rounds_mark_output_taken(struct element_rounds *r)
 }
 
 /* The command may be about to exit, so this waits for the response if the array could wait for it. */
-void element_rounds_leave(struct element_rounds *r)
+void element_rounds_leave(struct element_rounds *r, bool was_interrupted)
 {
 	struct client *c = r->c;
 	volatile sig_atomic_t *const interrupted = c->interrupted;
@@ -115,7 +115,7 @@ void element_rounds_leave(struct element_rounds *r)
 
 	if (!r->confirms && !r->takes_output)
 		return;
-	r->confirms = r->confirms && client_is_interrupted(c);
+	r->confirms = r->confirms && was_interrupted;
 	r->takes_output = false;
 	memcpy(error, c->error, sizeof(error));
 	c->interrupted = NULL;

@@ -85,5 +85,5 @@ void element_rounds_stop_confirming(struct element_rounds *r);
 void element_rounds_start_taking_output(struct element_rounds *r);
 /* After a round: the output of every element that it has counted has been taken. */
 void element_rounds_mark_output_taken(struct element_rounds *r);
-/* Stops taking output, and confirming too unless the user has interrupted. Keeps the client's error. */
-void element_rounds_leave(struct element_rounds *r);
+/* Stops taking output, and confirming too unless the command was interrupted. Keeps the client's error. */
+void element_rounds_leave(struct element_rounds *r, bool was_interrupted);

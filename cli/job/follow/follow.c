@@ -62,6 +62,7 @@ struct follower {
 	struct printer printer;
 	uint64_t tail_bytes; /* how far before the end reading started */
 	bool output_lost;    /* some output was unavailable */
+	bool output_has_gone;
 	bool output_cut;
 	bool worker_is_silent;
 	bool delay_reported; /* of the current series of failed requests */
@@ -149,8 +150,10 @@ static void on_loss(void *context, const struct output_loss *loss)
 	char notice[NOTICE_MAX];
 
 	/* The next attempt replaces the output of a lost one, so `run` still succeeds. */
-	if (f->options->attempt > 0 || !output_attempts_is_superseded(&f->reader.attempts))
+	if (f->options->attempt > 0 || !output_attempts_is_superseded(&f->reader.attempts)) {
 		f->output_lost = true;
+		f->output_has_gone |= !loss->is_temporary || f->status.worker_is_removed;
+	}
 	f->worker_is_silent = f->worker_is_silent || f->delay_reported;
 	if (loss->stream == STREAM_COUNT)
 		snprintf(notice, sizeof(notice), "output unavailable: %.*s",
@@ -194,7 +197,7 @@ static void finish_tail(struct follower *f)
 	}
 	printer_flush_tail(&f->printer, f->options->tail_lines);
 	if (!f->printer.has_gap)
-		f->output_cut = f->output_lost = false;
+		f->output_cut = f->output_lost = f->output_has_gone = false;
 	if (needs_more) {
 		fail(EXIT_OK, "--tail prints at most %u MiB; pipe the whole output to `tail`",
 		     TAIL_BYTES_MAX >> 20);
@@ -494,7 +497,7 @@ static int report_refusal(struct follower *f)
 		return fail(EXIT_USAGE, "the job has no step `%s`", f->options->step);
 	if (f->refusal == OUTPUT_NO_SUCH_ATTEMPT) {
 		fail(EXIT_OK, "the job has no attempt %u", f->options->attempt);
-		f->output_lost = true;
+		f->output_has_gone = f->output_lost = true;
 	}
 	return EXIT_OK;
 }
@@ -662,6 +665,7 @@ static int run_followers(struct follower *all, uint32_t count, struct follow_res
 	for (struct follower *f = all; f < all + count; f++) {
 		out->stdout_closed |= f->printer.closed;
 		out->output_lost |= f->output_lost;
+		out->output_has_gone |= f->output_has_gone;
 		out->output_cut |= f->output_cut;
 		out->worker_is_silent |= f->worker_is_silent;
 		if (f->worker_is_silent)

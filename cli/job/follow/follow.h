@@ -54,7 +54,8 @@ struct follow_result {
 	struct failure_text failure; /* empty unless the job has ended without success */
 	bool stdout_closed;          /* following stopped; the job may still be running */
 	bool output_lost;            /* some output was unavailable */
-	bool worker_is_silent;       /* that was after waiting for its worker in vain */
+	bool output_has_gone;        /* and not only until its worker returns */
+	bool worker_is_silent;       /* a loss came after waiting for its worker in vain */
 	struct id worker;            /* that one */
 	bool output_cut;             /* the worker dropped some, at max_output or on a full disk */
 	bool may_lack_input;         /* see job_status_may_lack_input() */

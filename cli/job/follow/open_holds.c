@@ -121,8 +121,8 @@ static void release_all(struct client *c)
 	client_close(c);
 }
 
-/* No descriptor of the command stays open, or a pipeline would wait for the child. */
-static void detach(void)
+/* No other descriptor of the command stays open, or a pipeline would wait for the child. */
+static void detach(int kept_fd)
 {
 	const int null_fd = open("/dev/null", O_RDWR);
 
@@ -130,23 +130,28 @@ static void detach(void)
 	for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; fd++)
 		if (dup2(null_fd, fd) < 0)
 			close(fd);
-	(void)close_range(STDERR_FILENO + 1, ~0u, 0);
+	for (int fd = STDERR_FILENO + 1; fd < kept_fd; fd++)
+		close(fd);
+	(void)close_range(kept_fd > STDERR_FILENO ? (unsigned)kept_fd + 1 : STDERR_FILENO + 1, ~0u,
+			  0);
 	(void)prctl(PR_SET_NAME, "witan-holds");
 	(void)prctl(PR_SET_PDEATHSIG, SIGUSR1);
 }
 
 [[noreturn]] static void run_child(const struct client *commands_client, const sigset_t *blocked,
-				   open_holds_task *task, void *context)
+				   const struct open_holds_task *task)
 {
 	const struct timespec pause = {.tv_sec = TASK_PAUSE_S};
 	struct client c = client_unconnected_twin(commands_client);
 
 	is_child = true;
 	c.interrupted = NULL;
-	detach();
+	detach(task ? task->kept_fd : -1);
 	while (getppid() == command_pid)
 		if (sigtimedwait(blocked, NULL, task ? &pause : NULL) < 0 && task)
-			task(context, &c);
+			task->run(task->context, &c);
+	if (task)
+		task->finish(task->context, &c);
 	release_all(&c);
 	_exit(EXIT_OK);
 }
@@ -190,7 +195,7 @@ static struct hold_table *own_table(void)
 }
 
 /* All signals stay blocked in the child, because one that ends the command often goes to both. */
-static void start_child(const struct client *c, open_holds_task *task, void *context)
+static void start_child(const struct client *c, const struct open_holds_task *task)
 {
 	sigset_t all, saved;
 
@@ -198,16 +203,16 @@ static void start_child(const struct client *c, open_holds_task *task, void *con
 	sigprocmask(SIG_BLOCK, &all, &saved);
 	child_pid = fork();
 	if (child_pid == 0)
-		run_child(c, &all, task, context);
+		run_child(c, &all, task);
 	sigprocmask(SIG_SETMASK, &saved, NULL);
 }
 
-void open_holds_start_task(const struct client *c, open_holds_task *task, void *context)
+void open_holds_start_task(const struct client *c, const struct open_holds_task *task)
 {
 	if (own_table() == NULL)
 		return;
 	stop_child();
-	start_child(c, task, context);
+	start_child(c, task);
 }
 
 void open_holds_end_task(struct client *c)
@@ -216,7 +221,7 @@ void open_holds_end_task(struct client *c)
 		return;
 	stop_child();
 	if (has_open_holds())
-		start_child(c, NULL, NULL);
+		start_child(c, NULL);
 	release_table(c, &tables[TABLE_OF_TASK]);
 }
 
@@ -261,7 +266,7 @@ void open_holds_note_request(const struct client *c, struct id node,
 	if (table == NULL)
 		return;
 	if (child_pid == 0 && !is_child)
-		start_child(c, NULL, NULL);
+		start_child(c, NULL);
 	struct open_hold *hold = find_slot(table, request->attempt.job, request->hold.reader, node);
 
 	if (hold == NULL)

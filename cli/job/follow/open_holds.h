@@ -17,9 +17,15 @@ void open_holds_note_request(const struct client *c, struct id node,
 /* The reader has read to the end, with which the worker has ended its hold. */
 void open_holds_forget(struct id job, uint64_t reader);
 
-/* Runs in the child about once a second, on a copy of the command's memory. */
-typedef void open_holds_task(void *context, struct client *c);
+/* Its functions run in the child, on a copy of the command's memory. */
+struct open_holds_task {
+	void (*run)(void *context, struct client *c); /* about once a second */
+	void (*finish)(void *context,
+		       struct client *c); /* if the command dies before it ends the task */
+	void *context;
+	int kept_fd; /* stays open in the child; may be -1 */
+};
 
-void open_holds_start_task(const struct client *c, open_holds_task *task, void *context);
+void open_holds_start_task(const struct client *c, const struct open_holds_task *task);
 /* Also ends the task's holds. */
 void open_holds_end_task(struct client *c);

@@ -7,6 +7,7 @@
 #include <limits.h>
 #include <poll.h>
 #include <stdlib.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -33,6 +34,36 @@ struct output_segment {
 	uint64_t size; /* 0 marks the end of an element behind the head */
 };
 
+/* Its pages are allocated as they are used. */
+struct segment_table {
+	uint32_t first, count;
+	struct output_segment segments[]; /* by position, from `first` to `count` */
+};
+
+/* The segments before `first` take up to half of it. */
+static size_t table_size(uint32_t segments_max)
+{
+	return sizeof(struct segment_table) +
+	       2 * ((size_t)segments_max + 1) * sizeof(struct output_segment);
+}
+
+/* A limit on the address space may allow only a smaller one. */
+static void create_table(struct ordered_output *o)
+{
+	for (o->segments_max = SEGMENTS_MAX;; o->segments_max /= 2) {
+		must(o->segments_max > 0);
+		o->table = mmap(NULL, table_size(o->segments_max), PROT_READ | PROT_WRITE,
+				MAP_SHARED | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
+		if (o->table != MAP_FAILED)
+			return;
+	}
+}
+
+static bool is_table_full(const struct ordered_output *o)
+{
+	return o->table->count - o->table->first >= o->segments_max;
+}
+
 static int fd_of(uint32_t stream)
 {
 	return stream == STREAM_OUT ? STDOUT_FILENO : STDERR_FILENO;
@@ -47,7 +78,8 @@ bool ordered_output_may_block(int fd)
 
 void ordered_output_init(struct ordered_output *o, const volatile sig_atomic_t *interrupted)
 {
-	*o = (struct ordered_output){.interrupted = interrupted, .fd = -1};
+	*o = (struct ordered_output){.interrupted = interrupted, .fd = temporary_file_create()};
+	create_table(o);
 	printer_init(&o->printer, false, false);
 	for (uint32_t i = 0; i < STREAM_COUNT; i++)
 		o->may_block[i] = ordered_output_may_block(fd_of(i));
@@ -57,7 +89,7 @@ void ordered_output_fini(struct ordered_output *o)
 {
 	printer_fini(&o->printer);
 	fd_close(o->fd);
-	free(o->segments);
+	munmap(o->table, table_size(o->segments_max));
 }
 
 static bool has_stopped(const struct ordered_output *o)
@@ -72,7 +104,8 @@ static uint32_t find_end(const struct ordered_output *o, uint32_t position)
 {
 	uint32_t i;
 
-	LOWER_BOUND(i, o->first, o->count, o->segments[i].position <= position);
+	LOWER_BOUND(i, o->table->first, o->table->count,
+		    o->table->segments[i].position <= position);
 	return i;
 }
 
@@ -80,22 +113,28 @@ static struct output_segment *find_last(const struct ordered_output *o, uint32_t
 {
 	const uint32_t end = find_end(o, position);
 
-	if (end == o->first || o->segments[end - 1].position != position)
+	if (end == o->table->first || o->table->segments[end - 1].position != position)
 		return NULL;
-	return &o->segments[end - 1];
+	return &o->table->segments[end - 1];
 }
 
 static void insert_segment(struct ordered_output *o, struct output_segment segment)
 {
-	if (o->first > o->count / 2) {
-		o->count -= o->first;
-		memmove(o->segments, o->segments + o->first, o->count * sizeof(*o->segments));
-		o->first = 0;
+	if (o->table->first > o->table->count / 2) {
+		o->table->count -= o->table->first;
+		memmove(o->table->segments, o->table->segments + o->table->first,
+			o->table->count * sizeof(*o->table->segments));
+		o->table->first = 0;
 	}
 	const uint32_t place = find_end(o, segment.position);
 
-	GROW(o->segments, o->capacity, o->count + 1, 64);
-	INSERT_AT(o->segments, o->count, place, segment);
+	INSERT_AT(o->table->segments, o->table->count, place, segment);
+}
+
+static void punch_hole(const struct ordered_output *o, uint64_t offset, uint64_t size)
+{
+	(void)fallocate(o->fd, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, (off_t)offset,
+			(off_t)size);
 }
 
 static void free_range(struct ordered_output *o, uint64_t offset, uint64_t size)
@@ -104,17 +143,17 @@ static void free_range(struct ordered_output *o, uint64_t offset, uint64_t size)
 	if (o->held_size == 0 && ftruncate(o->fd, 0) == 0)
 		o->file_size = 0;
 	else if (size >= READ_SIZE)
-		(void)fallocate(o->fd, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, (off_t)offset,
-				(off_t)size);
+		punch_hole(o, offset, size);
 }
 
 static void drop_element(struct ordered_output *o, uint32_t position)
 {
 	for (const struct output_segment *last; (last = find_last(o, position));) {
-		const uint32_t place = (uint32_t)(last - o->segments);
+		const uint32_t place = (uint32_t)(last - o->table->segments);
+		const struct output_segment dropped = *last;
 
-		free_range(o, last->offset, last->size);
-		REMOVE_AT(o->segments, o->count, place);
+		REMOVE_AT(o->table->segments, o->table->count, place);
+		free_range(o, dropped.offset, dropped.size);
 	}
 }
 
@@ -155,8 +194,8 @@ uint32_t ordered_output_list_provisional(const struct ordered_output *o, bool on
 {
 	uint32_t next = o->head, count = 0;
 
-	for (uint32_t i = o->first; i < o->count && count < count_max; i++) {
-		const struct output_segment *segment = &o->segments[i];
+	for (uint32_t i = o->table->first; i < o->table->count && count < count_max; i++) {
+		const struct output_segment *segment = &o->table->segments[i];
 
 		if (segment->position < o->head || segment->size > 0)
 			continue;
@@ -182,9 +221,9 @@ void ordered_output_settle(struct ordered_output *o, uint32_t position, uint32_t
 
 bool ordered_output_has_backlog(const struct ordered_output *o)
 {
-	if (o->first == o->count)
+	if (o->table->first == o->table->count)
 		return false;
-	const uint32_t position = o->segments[o->first].position;
+	const uint32_t position = o->table->segments[o->table->first].position;
 
 	return position < o->head || (position == o->head && !is_provisional(o, position));
 }
@@ -197,9 +236,7 @@ bool ordered_output_has_room(struct ordered_output *o, uint64_t size)
 {
 	struct stat st;
 
-	if (o->fd < 0)
-		o->fd = temporary_file_create();
-	if (o->fd < 0 || o->count - o->first >= SEGMENTS_MAX || fstat(o->fd, &st) != 0)
+	if (o->fd < 0 || is_table_full(o) || fstat(o->fd, &st) != 0)
 		return false;
 	const uint64_t used = max_u64(o->held_size, (uint64_t)st.st_blocks * S_BLKSIZE);
 
@@ -273,22 +310,22 @@ static bool print_from_segment(struct ordered_output *o, struct output_segment *
 	const size_t done =
 		print_some(o, segment->stream, bytes_of(data, len), deadline_ms, wake_fd);
 
-	if (done > 0)
-		free_range(o, segment->offset, done);
 	segment->offset += done;
 	segment->size -= done;
+	if (done > 0)
+		free_range(o, segment->offset - done, done);
 	return done == len;
 }
 
 void ordered_output_print(struct ordered_output *o, int64_t deadline_ms, int wake_fd)
 {
 	while (ordered_output_has_backlog(o) && !has_stopped(o)) {
-		struct output_segment *segment = &o->segments[o->first];
+		struct output_segment *segment = &o->table->segments[o->table->first];
 
 		if (segment->size > 0 && !print_from_segment(o, segment, deadline_ms, wake_fd))
 			return;
 		if (segment->size == 0)
-			o->first++;
+			o->table->first++;
 		if (monotonic_ms() > deadline_ms)
 			break;
 	}
@@ -300,6 +337,36 @@ void ordered_output_drain(struct ordered_output *o)
 {
 	while (ordered_output_has_backlog(o) && !has_stopped(o))
 		ordered_output_print(o, monotonic_ms() + DRAIN_STEP_MS, -1);
+}
+
+bool ordered_output_holds_any(const struct ordered_output *o)
+{
+	for (uint32_t i = o->table->first; i < o->table->count; i++)
+		if (o->table->segments[i].size > 0)
+			return true;
+	return false;
+}
+
+/* The room is freed as it goes, because the copy may need it. */
+bool ordered_output_take_rest(struct ordered_output *o, ordered_output_sink *sink, void *context)
+{
+	uint8_t data[READ_SIZE];
+
+	for (; o->table->first < o->table->count; o->table->first++) {
+		struct output_segment *segment = &o->table->segments[o->table->first];
+
+		while (segment->size > 0) {
+			const size_t len = (size_t)min_u64(segment->size, READ_SIZE);
+
+			if (pread(o->fd, data, len, (off_t)segment->offset) != (ssize_t)len ||
+			    !sink(context, segment->position, segment->stream, bytes_of(data, len)))
+				return false;
+			segment->offset += len;
+			segment->size -= len;
+			punch_hole(o, segment->offset - len, len);
+		}
+	}
+	return true;
 }
 
 /* --- Writers --- */
@@ -360,7 +427,7 @@ void element_writer_close(struct element_writer *w, bool is_complete)
 			ordered_output_skip_to(o, o->head + 1);
 		return;
 	}
-	w->has_failed = w->has_failed || o->count - o->first >= SEGMENTS_MAX;
+	w->has_failed = w->has_failed || is_table_full(o);
 	if (is_complete && !w->has_failed)
 		insert_segment(o, (struct output_segment){.position = w->position});
 	else

@@ -9,7 +9,7 @@
 
 #include "cli/job/follow/printer.h"
 
-struct output_segment;
+struct segment_table;
 
 struct ordered_output {
 	const volatile sig_atomic_t *interrupted;
@@ -18,10 +18,10 @@ struct ordered_output {
 	uint32_t head;
 	uint64_t head_backlog; /* bytes that have been kept for a head since all were printed */
 
-	int fd; /* -1 until it is needed */
+	int fd; /* -1 if there is no file */
 	uint64_t file_size, held_size;
-	struct output_segment *segments; /* by position, from `first` to `count` */
-	uint32_t first, count, capacity;
+	struct segment_table *table; /* shared with child processes */
+	uint32_t segments_max;
 };
 
 struct element_writer;
@@ -76,3 +76,11 @@ bool ordered_output_has_backlog(const struct ordered_output *o);
 void ordered_output_print(struct ordered_output *o, int64_t deadline_ms, int wake_fd);
 /* Prints all of the backlog, unless the user interrupts. */
 void ordered_output_drain(struct ordered_output *o);
+
+/* These two are for a command that prints no more. They also work in its child, once it has died. */
+bool ordered_output_holds_any(const struct ordered_output *o);
+typedef bool ordered_output_sink(void *context, uint32_t position, uint32_t stream,
+				 struct bytes data);
+/* Passes on all that has not been printed, in order. Returns false if a read or the sink fails. */
+MUST_USE bool ordered_output_take_rest(struct ordered_output *o, ordered_output_sink *sink,
+				       void *context);

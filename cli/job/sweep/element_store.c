@@ -58,7 +58,7 @@ static enum results_gap gap_of_lost_output(const struct element_copy *copy,
 
 	if (read_status(copy, &status) && status.worker_is_removed)
 		return GAP_WORKER_GONE;
-	return result->worker_is_silent ? GAP_UNREACHABLE : GAP_REMOVED;
+	return result->output_has_gone ? GAP_OUTPUT_REMOVED : GAP_UNREACHABLE;
 }
 
 static int follow_into(struct element_store *store, const struct element_copy *copy,

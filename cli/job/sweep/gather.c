@@ -64,6 +64,7 @@ struct gatherer {
 	struct bytes unvisited; /* the directory's entries beyond those */
 	uint32_t printed_count;
 	bool is_last_round, is_cancelled;
+	bool has_all_files; /* that the elements have saved */
 
 	bool needs_save;
 	bool has_saved_unconfirmed; /* and no element has been copied since */
@@ -566,7 +567,7 @@ static int follow_to_end(struct gatherer *g)
 	if (code == EXIT_OK && g->job.is_array && !rounds->counts.has_ended) {
 		if (job_detail_cell(&rounds->detail, JOB_COLUMN_DOWNLOAD).text.len > 0)
 			element_rounds_start_confirming(rounds);
-		early_output_begin(&g->early_output);
+		early_output_begin(&g->early_output, NULL);
 	}
 	while (code == EXIT_OK && !rounds->counts.has_ended) {
 		code = confirm_saved(g);
@@ -581,7 +582,7 @@ static int follow_to_end(struct gatherer *g)
 		element_rounds_wait(rounds, element_rounds_next_pause_ms(rounds));
 		code = begin_round(g);
 	}
-	element_rounds_leave(rounds);
+	element_rounds_leave(rounds, client_is_interrupted(g->c));
 	return code;
 }
 
@@ -644,6 +645,7 @@ static int finish(struct gatherer *g, const struct results_release_request *conf
 				 gaps.counts[GAP_CUT] + gaps.counts[GAP_CANCELLED] +
 				 gaps.counts[GAP_FORGOTTEN];
 
+	g->has_all_files = settled + gaps.counts[GAP_OUTPUT_REMOVED] == gaps.total;
 	if (settled == gaps.total && !gaps.may_lack_versions && confirmation->receipt != 0)
 		download_confirm(g->c, confirmation);
 	else
@@ -678,6 +680,15 @@ static void report_stop(const struct gatherer *g)
 	     "gathering has stopped; once the cause is fixed, `witan job fetch %.8s --results %s` "
 	     "continues",
 	     id_text(g->job.job).s, shell_word(g->directory->path).s);
+}
+
+/* A plain `job fetch` would lack the elements that the results directory has confirmed. */
+static void mention_stage(const struct gatherer *g)
+{
+	fail(EXIT_OK,
+	     "%s keeps files that the cluster may no longer have, so repeat this command only in "
+	     "this directory",
+	     g->store.downloads.stage.path);
 }
 
 /* Saves what it has, even after a failure or an interrupt. */
@@ -763,8 +774,8 @@ int gather_results(const struct command_line *line, struct client *c, const char
 		g.shared_files = shared_files_load(g.job.job, &shared_storage);
 	if (code == EXIT_OK)
 		code = gather(&g);
-	if (code != EXIT_OK && download_stage_is_open(&g.store.downloads.stage))
-		download_stage_mention(g.job.job);
+	if (code != EXIT_OK && download_stage_is_open(&g.store.downloads.stage) && !g.has_all_files)
+		mention_stage(&g);
 	if (g.output)
 		g.output->is_cut = g.store.has_cut_output;
 	c->interrupted = callers_flag;

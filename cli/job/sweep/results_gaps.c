@@ -6,6 +6,7 @@
 #include "cli/base/fail.h"
 #include "cli/base/shell_word.h"
 #include "cli/job/files/job_sources.h"
+#include "cli/job/follow/unprinted_output.h"
 
 static const struct gap_text {
 	const char *cause;
@@ -15,11 +16,15 @@ static const struct gap_text {
 	[GAP_NEVER_SAVED] = {"ended without saving files; results.csv and their stderr tell why",
 			     "rerun", "runs the failed ones again"},
 	[GAP_CANCELLED] = {"were cancelled before they saved files", "fetch", "adds it"},
-	[GAP_REMOVED] = {"had files or output that their worker no longer has; those go after a "
+	[GAP_REMOVED] = {"had files that their worker no longer has; those go after a "
 			 "complete download, after `witan job delete-results`, or when they expire",
 			 NULL,
 			 "use an earlier copy, or submit those elements again, unless `witan job "
 			 "show` says that their files stay unpacked"},
+	[GAP_OUTPUT_REMOVED] =
+		{"lack only output, which their worker no longer has; that goes once a "
+		 "command has taken it, after `witan job delete-results`, or when it expires",
+		 NULL, "use what that command printed or stored, or submit those elements again"},
 	[GAP_FORGOTTEN] = {"left the job history before they were stored here", NULL,
 			   "use an earlier copy, or submit those elements again with `witan run "
 			   "--results --resume`, which stores each when it ends"},
@@ -81,6 +86,8 @@ int results_gaps_report(const struct results_gaps *gaps, struct id job, const ch
 	for (enum results_gap gap = GAP_NONE + 1; gap < GAP_COUNT; gap++)
 		if (gaps->counts[gap] > 0)
 			report_gap(gaps, gap, job, directory);
+	if (gaps->counts[GAP_OUTPUT_REMOVED] > 0)
+		unprinted_output_mention(job);
 	if (gaps->lacking_path > 0)
 		return fail(EXIT_ERROR,
 			    "%u of %u elements (%s %u) left no file for a --download path",

@@ -5,10 +5,11 @@
 
 enum results_gap {
 	GAP_NONE,
-	GAP_NEVER_SAVED, /* the attempt left no archive */
-	GAP_CANCELLED,   /* likewise, and `job rerun` leaves the element out */
-	GAP_REMOVED,     /* its worker no longer has its files or output */
-	GAP_FORGOTTEN,   /* it has left the history */
+	GAP_NEVER_SAVED,    /* the attempt left no archive */
+	GAP_CANCELLED,      /* likewise, and `job rerun` leaves the element out */
+	GAP_REMOVED,        /* its worker no longer has its files */
+	GAP_OUTPUT_REMOVED, /* only its output */
+	GAP_FORGOTTEN,      /* it has left the history */
 	GAP_UNREACHABLE,
 	GAP_WORKER_GONE, /* removed from the cluster, or lost with the attempt */
 	GAP_HELD_BACK,   /* the job ended before it could run again */

@@ -37,15 +37,11 @@ static const char *const own_names[OWN_COUNT] = {"index",    "directory", "state
 						 "ended_at", "seconds",   "missing"};
 
 static const char *const missing_words[GAP_COUNT] = {
-	[GAP_NEVER_SAVED] = "not-saved",
-	[GAP_CANCELLED] = "not-saved",
-	[GAP_REMOVED] = "removed",
-	[GAP_FORGOTTEN] = "removed",
-	[GAP_UNREACHABLE] = "unreachable",
-	[GAP_WORKER_GONE] = "unreachable",
-	[GAP_HELD_BACK] = "not-stored",
-	[GAP_OTHER] = "not-stored",
-	[GAP_CUT] = "cut",
+	[GAP_NEVER_SAVED] = "not-saved",   [GAP_CANCELLED] = "not-saved",
+	[GAP_REMOVED] = "removed",         [GAP_OUTPUT_REMOVED] = "removed",
+	[GAP_FORGOTTEN] = "removed",       [GAP_UNREACHABLE] = "unreachable",
+	[GAP_WORKER_GONE] = "unreachable", [GAP_HELD_BACK] = "not-stored",
+	[GAP_OTHER] = "not-stored",        [GAP_CUT] = "cut",
 };
 
 static struct listing_cell text_cell(struct bytes text)
