@@ -32,6 +32,7 @@ class ArrayFiles:
         self._checked: dict[int, int] = {}  # the attempt of each index that is staged and intact
         self._refusals: dict[int, str] = {}
         self._unconfirmed: list[int] = []
+        self._headers = dict(files.WILL_CONFIRM)
 
     def _path(self, element: Element) -> str:
         """The merge takes unchanged uploads only from its first archive."""
@@ -66,24 +67,21 @@ class ArrayFiles:
                 # Until the lowest is known to have the unchanged uploads, the others would have to bring them too.
                 sent = elements[count:count + 1] if elements[count].index < self._lowest_index else elements[count:]
                 for outcome in self._transport.pipeline("GET", list(map(self._path, sent)), partial(self._store, sent),
-                                                        files.WILL_CONFIRM):
+                                                        self._headers):
                     if isinstance(outcome, ApiError):
                         self._refusals[elements[count].index] = str(outcome)
                     count += 1
         return count
 
     def _stage_alone(self, element: Element) -> None:
-        """This waits for a scheduler and for the element's worker."""
-        def stage() -> None:
-            try:
-                with self._transport.open("GET", self._path(element), headers=files.WILL_CONFIRM) as response:
-                    self._store([element], 0, response)
-            except Interrupted:
-                files.explain_interruption(self._transport, f"{self._rounds.path_of(element.index)}/files")
-                raise
+        """This waits for a scheduler and for the element's worker. Once that was in vain, no other element waits."""
+        def stage(preference: dict[str, str]) -> None:
+            self._headers.update(preference)
+            with self._transport.open("GET", self._path(element), headers=self._headers) as response:
+                self._store([element], 0, response)
 
         try:
-            self._transport.retry(stage)
+            files.retry_download(self._transport, f"{self._rounds.path_of(element.index)}/files", stage)
         except ApiError as error:
             self._refusals[element.index] = str(error)
 

@@ -16,11 +16,13 @@ import tarfile
 import tempfile
 from contextlib import contextmanager
 from pathlib import Path, PurePosixPath
-from typing import IO, Any, Iterable, Iterator, Protocol, Union
+from typing import IO, Any, Callable, Iterable, Iterator, Protocol, TypeVar, Union
 
-from .errors import ApiError, WitanError
+from .errors import ApiError, UnavailableError, WitanError
+from .output import NO_WAIT
 from .transport import Interrupted, Transport, with_query
 
+T = TypeVar("T")
 PathName = Union[str, "os.PathLike[str]"]
 PART_SIZE = 1 << 20
 UPLOAD_TIMEOUT_S = 120.0  # the last part waits until two schedulers have synced the content
@@ -199,15 +201,29 @@ def download(transport: Transport, path: str, out: IO[bytes], will_confirm: bool
     Unless the caller will confirm what it has stored, the download begins the term of a read.
     """
     headers = WILL_CONFIRM if will_confirm else {}
+    return retry_download(transport, path, lambda preference: receive(
+        transport, f"{path}?warnings=true&confirm=false", out, {**headers, **preference}))
 
-    def receive_with_warnings() -> str:
+
+def retry_download(transport: Transport, path: str, request: Callable[[dict[str, str]], T]) -> T:
+    """Wait for a scheduler and for the workers, and then do without the workers that are still down.
+
+    `request` gets further headers. With NO_WAIT, the API reports those workers' files as lost.
+    """
+    def request_all() -> T:
         try:
-            return receive(transport, f"{path}?warnings=true&confirm=false", out, headers)
+            return request({})
         except Interrupted:
             explain_interruption(transport, path)
             raise
 
-    return transport.retry(receive_with_warnings)
+    try:
+        return transport.retry(request_all)
+    except UnavailableError as error:
+        try:
+            return request(NO_WAIT)
+        except Interrupted:
+            raise error from None
 
 
 def explain_interruption(transport: Transport, path: str) -> None:

@@ -280,7 +280,7 @@ class Job:
         """Copy the results of an ended job into a directory, and return their paths.
 
         It waits for an array, and takes the files as the elements end, so they need not fit in the cluster at once.
-        If a file is missing, this copies the others, and then raises ApiError.
+        If a file is missing, or its worker stays down for `retry_s`, this copies the others, and then raises ApiError.
         After a complete copy, the cluster need not keep them. If the job has not succeeded, or some elements were
         fetched earlier, a file that `overwrite` replaces is kept as NAME.local-1.
         """

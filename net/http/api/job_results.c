@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "core/base/must.h"
+#include "core/base/text.h"
 #include "net/http/api/jobs.h"
 #include "net/http/api/value.h"
 #include "sched/api/results_reader.h"
@@ -41,6 +42,7 @@ struct results_call {
 	bool is_dry_run;
 	bool is_unmerged; /* each archive follows an entry ORIGIN_NAME */
 	bool omits_unchanged;
+	bool waits_for_no_worker;
 	uint64_t receipt; /* of the first page */
 	struct result_losses *losses;
 	struct results_text failure;  /* the first loss that fails a download without warnings */
@@ -230,18 +232,32 @@ static void record_loss(struct results_call *r, enum loss_kind kind,
 	}
 }
 
+/* An element's own ID would not tell which one it is. */
+static struct results_text describe_failure(const struct results_call *r, struct bytes why)
+{
+	const struct results_text failure = results_reader_failure(&r->reader, why);
+	struct results_text text = {0};
+
+	if (!id_equal(r->reader.source.attempt.job, r->page.job))
+		text_append(text.s, sizeof(text.s), "element %u: ", r->reader.source.index);
+	text_append(text.s, sizeof(text.s), "%s", failure.s);
+	return text;
+}
+
 /* Skip an archive that cannot be read, or end the download.
  *
  * It is skipped only if the client can be told, and then withholds the confirmation unless it saved nothing.
- * `is_out_of_reach` means that its worker was removed or lost, and may yet return with the archive. */
+ * `is_out_of_reach` means that its worker is down, removed or lost, and may yet return with the archive. */
 static void fail_source(struct api_call *call, struct bytes why, bool is_out_of_reach)
 {
 	struct results_call *r = call->state;
 	const struct result_source *source = &r->reader.source;
-	const struct results_text text = results_reader_failure(&r->reader, why);
+	const bool is_down = is_out_of_reach && !results_reader_gives_up(&r->reader);
+	const struct results_text text =
+		is_down ? describe_failure(r, why) : results_reader_failure(&r->reader, why);
 	const bool is_damaged = r->reader.damaged_count > 0;
 	const bool was_saved = is_damaged || source->succeeded;
-	const bool is_released = source->was_confirmed && r->warnings;
+	const bool is_released = source->was_confirmed && r->warnings && !is_down;
 	const unsigned status = is_damaged ? 409 : 404;
 	const bool is_single = results_page_is_single(&r->page, r->request.cursor);
 
@@ -307,6 +323,10 @@ static bool on_read_failure(struct api_call *call, const struct rpc_response *re
 	if ((is_not_found || api_is_transient(response)) &&
 	    results_reader_switch_to_copy(&r->reader)) {
 		continue_stream(call->x);
+		return true;
+	}
+	if (r->waits_for_no_worker && api_is_transient(response) && r->reader.offset == 0) {
+		fail_source(call, response->error, true);
 		return true;
 	}
 	if (!is_not_found && !is_worker_lost)
@@ -529,8 +549,10 @@ static void continue_stream(struct exchange *x)
 static void get_files(struct api_call *call)
 {
 	struct results_call *r = api_state_new(call, sizeof(*r), results_call_fini);
+	const char *preference = exchange_header(call->x, "Prefer");
 
 	r->request.confirms = true;
+	r->waits_for_no_worker = preference && strcmp(preference, "wait=0") == 0;
 	r->is_dry_run = value_bool(call->input, "dry_run");
 	r->is_unmerged = value_bool(call->input, "unmerged");
 	r->omits_unchanged = value_bool(call->input, "changed_only");
