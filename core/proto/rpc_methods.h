@@ -272,7 +272,7 @@ struct rpc_method_info {
 	/* results_release_request -> nothing. For an array's output; the receipt is its ENDED. */      \
 	X(RPC_OUTPUT_RELEASE, 251, ROUTE_DIRECTOR, ACCESS_OPERATOR, .repeatable = true,                 \
 	  .level = 10)                                                                                  \
-	/* job_pack_request -> submit_response */                                                       \
+	/* job_pack_request -> submit_response or packing_plan */                                       \
 	X(RPC_JOB_PACK, 247, ROUTE_DIRECTOR, ACCESS_OPERATOR, .cost = COST_SMALL,                       \
 	  .repeatable = true, .level = 10)                                                              \
 	/* -> held_results (sched/proto/results/held_results.h): those that the node knows as needed */ \

@@ -129,7 +129,12 @@ CODEC(job_pack_request,
       FIELD_STR(prefix),
       FIELD_STR(key),
       FIELD_TEXT(download, DOWNLOAD_TEXT_MAX),
-      FIELDS_IF_SET(FIELD_STR(step)));
+      FIELDS_IF_SET(FIELD_STR(step)),
+      FIELDS_IF_SET(FIELD_BOOL(only_plans)));
+
+CODEC_TABLE(planned_directory, planned_directory, FIELD_U32(step), FIELD_BOOL(is_kept));
+
+CODEC(packing_plan, FIELD_BOOL(has_downloads), FIELD_LIST(directories, count, planned_directory));
 
 CODEC(array_reader_request,
       FIELD_STR(prefix),

@@ -166,16 +166,31 @@ struct results_page {
 MUST_USE enum err results_page_encode(const struct results_page *page, struct buffer *out);
 MUST_USE enum err results_page_decode(struct bytes body, struct results_page *out);
 
-/* --- RPC_JOB_PACK: job_pack_request -> submit_response --- */
+/* --- RPC_JOB_PACK: job_pack_request -> submit_response, or packing_plan --- */
 
 struct job_pack_request {
 	char prefix[JOB_REF_LEN + 1];
 	char key[JOB_KEY_MAX + 1]; /* the idempotency key of the packing job */
 	struct bytes download;     /* as in struct job_files; empty for the job's own patterns */
 	char step[NAME_MAX_LEN +
-		  1]; /* the name or number of the one whose directory it is, or empty */
+		  1];    /* the name or number of the one whose directory it is, or empty */
+	bool only_plans; /* submit nothing; refuse as usual, or answer with a packing_plan */
 };
 
+/* What one step of a packing job packs. */
+struct planned_directory {
+	uint32_t step; /* the last that has run in it */
+	bool is_kept;  /* false if the job's record says that it is gone */
+};
+
+struct packing_plan {
+	bool has_downloads; /* the job has paths of its own */
+	uint32_t count;
+	struct planned_directory directories[STEPS_MAX];
+};
+
+MUST_USE enum err packing_plan_encode(const struct packing_plan *plan, struct buffer *out);
+MUST_USE enum err packing_plan_decode(struct bytes body, struct packing_plan *out);
 MUST_USE enum err job_pack_request_encode(const struct job_pack_request *request,
 					  struct buffer *out);
 MUST_USE enum err job_pack_request_decode(struct bytes body, struct job_pack_request *out);

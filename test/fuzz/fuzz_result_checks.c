@@ -11,6 +11,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	struct results_release_request request;
 	struct array_reader_request reader;
 	struct job_pack_request pack;
+	struct packing_plan plan;
 	AUTO_BUFFER out = BUFFER_INIT(FRAME_MAX);
 
 	if (result_checks_decode(bytes_of(data, size), &checks) == OK)
@@ -22,5 +23,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		must(array_reader_request_encode(&reader, &out) == OK);
 	if (job_pack_request_decode(bytes_of(data, size), &pack) == OK)
 		must(job_pack_request_encode(&pack, &out) == OK);
+	if (packing_plan_decode(bytes_of(data, size), &plan) == OK)
+		must(packing_plan_encode(&plan, &out) == OK);
 	return 0;
 }

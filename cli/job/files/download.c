@@ -11,6 +11,7 @@
 #include "cli/base/prompt.h"
 #include "cli/client/arguments.h"
 #include "cli/job/files/files_child.h"
+#include "cli/job/files/packing_plan.h"
 #include "cli/job/files/stage_delivery.h"
 #include "cli/job/files/transfer_meter.h"
 #include "core/base/bytes_ops.h"
@@ -61,7 +62,7 @@ struct downloader {
 	bool may_lack_versions;       /* of files that several archives have */
 	struct results_release_request confirmation; /* its receipt is 0 if none is possible */
 	bool has_missed_output;                      /* the job or an element has failed for that */
-	bool is_packing_job;
+	const struct packed_paths *packed;           /* NULL unless the job is a packing job */
 	bool stops_if_unpacked;
 	enum job_directory
 		kept_directory; /* with `kept_index`, as in the first page that has one */
@@ -198,7 +199,15 @@ static void report_message(struct downloader *d, const char *message)
 
 static int report_failure(struct downloader *d, const struct results_reader *reader, int code)
 {
-	report_message(d, results_reader_failure(reader, bytes_str(d->c->error)).s);
+	struct results_text text = results_reader_failure(reader, bytes_str(d->c->error));
+
+	if (d->packed)
+		snprintf(text.s, sizeof(text.s),
+			 "cannot download the packed files of job %s from worker %.8s: %s",
+			 d->packed->job, id_text(reader->source.worker).s,
+			 reader->damaged_count > 0 ? "they are damaged; fetch them again"
+						   : d->c->error);
+	report_message(d, text.s);
 	return code;
 }
 
@@ -263,6 +272,16 @@ static bool exists_locally(const struct downloader *d, const char *name)
 	return access(path, F_OK) == 0 || errno == EACCES;
 }
 
+/* The job may have left the file in a directory that is gone. */
+static void describe_unpacked_path(const struct packed_paths *packed, const char *path, char *text,
+				   size_t size)
+{
+	if (path[0] == '\0')
+		snprintf(text, size, "some of the files could not be packed whole");
+	else if (packed->packed_count < packed->plan.count)
+		snprintf(text, size, "%s is not in the directories that remain", path);
+}
+
 static void report_loss(void *context, const struct result_loss *loss)
 {
 	struct downloader *d = context;
@@ -276,6 +295,8 @@ static void report_loss(void *context, const struct result_loss *loss)
 	snprintf(message, sizeof(message), "%s%s%s",
 		 loss_kind_is_failure(loss->kind) ? "" : "warning: ", loss->message,
 		 loss->kind == LOSS_KEPT_APART && d->is_array && !d->element ? RESULTS_ADVICE : "");
+	if (loss->kind == LOSS_UNMATCHED && d->packed)
+		describe_unpacked_path(d->packed, loss->path, message, sizeof(message));
 	text_sanitize(message, false);
 	report_message(d, message);
 	if (loss->kind == LOSS_UNCHECKED || loss->kind == LOSS_LOST)
@@ -375,12 +396,17 @@ static bool has_failed_source(const struct results_page *page, struct id job)
 
 static int copy_source(struct downloader *d, const struct results_page *page, uint32_t i)
 {
+	const uint32_t step = page->sources[i].attempt.step;
 	struct results_reader reader;
 
+	if (d->packed && (step >= d->packed->plan.count || !d->packed->is_packed[step]))
+		return EXIT_OK;
 	results_reader_init(&reader, &page->sources[i], d->has_archives);
 	d->origin = results_page_origin(page, i);
+	if (d->packed && d->origin.step != ORIGIN_NONE)
+		d->origin.step = d->packed->plan.directories[step].step;
 	d->has_missed_output |= reader.source.job_end_reason == END_REASON_MISSING_OUTPUT;
-	d->is_failed = d->is_packing_job || reader.source.job_has_failed ||
+	d->is_failed = d->packed || reader.source.job_has_failed ||
 		       has_failed_source(page, reader.source.attempt.job);
 	const int code = copy_archive(d, &reader);
 
@@ -556,15 +582,18 @@ static int download(struct downloader *d, const char *job)
 static void mention_directory(const struct downloader *d)
 {
 	char job[JOB_REF_LEN + 1];
+	struct packing_plan plan;
 
-	if (d->kept_directory == DIRECTORY_NONE || must_pack_first(d))
+	if (d->kept_directory == DIRECTORY_NONE || d->packed || must_pack_first(d))
 		return;
 	if (!d->has_missed_output && !d->lacks_files && d->missing == 0)
 		return;
 	snprintf(job, sizeof(job), "%.8s", d->confirmation.prefix);
 	if (d->is_array)
 		text_append(job, sizeof(job), ".%u", d->kept_index);
-	if (d->kept_directory == DIRECTORY_UNPACKED)
+	if (packing_plan_request(d->c, job, "", &plan) != EXIT_OK)
+		fail(EXIT_OK, "`witan job fetch %s PATH` would be refused: %s", job, d->c->error);
+	else if (d->kept_directory == DIRECTORY_UNPACKED)
 		fail(EXIT_OK,
 		     "the files stay on the worker; `witan job fetch %s` packs them again, and "
 		     "`witan job fetch %s PATH` gets a part",
@@ -646,11 +675,12 @@ int download_unless_unpacked(struct client *c, const char *job, const char *dire
 	return code;
 }
 
-int download_packed_paths(struct client *c, const char *job, const char *directory)
+int download_packed_paths(struct client *c, const struct packed_paths *packed,
+			  const char *directory)
 {
-	struct downloader d = {.c = c, .directory = directory, .is_packing_job = true};
+	struct downloader d = {.c = c, .directory = directory, .packed = packed};
 
-	return download_merged(&d, job);
+	return download_merged(&d, id_text(packed->packing_job).s);
 }
 
 /* --- Element by element --- */

@@ -12,8 +12,20 @@ int download_results(struct client *c, const char *job, const char *directory);
 /* The same, but if the results could not be packed, it only sets `is_unpacked`. */
 int download_unless_unpacked(struct client *c, const char *job, const char *directory,
 			     bool *is_unpacked);
-/* For a packing job, whose files are those of a job that has failed. So local files are kept. */
-int download_packed_paths(struct client *c, const char *job, const char *directory);
+
+/* What the packing job of `job fetch ID PATH` has saved. */
+struct packed_paths {
+	const char *job; /* the one whose directories it has packed, as the user has named it */
+	struct id packing_job;
+	struct packing_plan plan;
+	bool is_packed
+		[STEPS_MAX]; /* for each directory in the plan; the caller reports the others */
+	uint32_t packed_count;
+};
+
+/* The files are those of a job that has failed, so local files are kept. */
+int download_packed_paths(struct client *c, const struct packed_paths *packed,
+			  const char *directory);
 
 /* --- Element by element. The client must catch interrupts. --- */
 

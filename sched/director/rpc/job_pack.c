@@ -36,7 +36,7 @@
 	"attempt's directory alone"
 
 struct directory {
-	uint32_t step; /* one that has run in it */
+	uint32_t step; /* the last that has run in it */
 	struct result_source source;
 	bool is_kept;
 };
@@ -153,27 +153,34 @@ static struct directory find_directory(const struct director *d, const struct jo
 	return directory;
 }
 
+/* The shared directory comes once, in the place of its last step, as its archive does among the results. */
+static void add_directory(struct directories *list, struct directory directory)
+{
+	uint32_t count = 0;
+
+	for (uint32_t i = 0; i < list->count; i++) {
+		const struct directory other = list->items[i];
+
+		if (!is_shared(&other) || !is_shared(&directory))
+			list->items[count++] = other;
+		else if (other.is_kept && !directory.is_kept)
+			directory = other;
+	}
+	list->items[count] = directory;
+	list->count = count + 1;
+}
+
 /* Also those that are not kept, so that the others' files do not pass for all. */
 static void choose_all(const struct director *d, const struct job *job, struct directories *out)
 {
-	struct directory *shared = NULL;
-
 	out->count = 0;
 	for (uint32_t step = 0; step < job_spec_step_count(&job->spec); step++) {
 		const struct directory directory = find_directory(d, job, step);
 		const bool has_run =
 			job_spec_is_gang(&job->spec) || !id_is_none(directory.source.worker);
 
-		if (!has_run)
-			continue;
-		if (shared && is_shared(&directory)) {
-			if (directory.is_kept && !shared->is_kept)
-				*shared = directory;
-			continue;
-		}
-		if (is_shared(&directory))
-			shared = &out->items[out->count];
-		out->items[out->count++] = directory;
+		if (has_run)
+			add_directory(out, directory);
 	}
 }
 
@@ -214,34 +221,45 @@ static const char *choose_directories(const struct director *d, const struct job
 	return out->items[0].is_kept ? NULL : "that step has left no directory";
 }
 
+static bool is_reachable(const struct director *d, struct id worker)
+{
+	return !worker_table_is_removed(&d->workers, worker) &&
+	       worker_entry_is_attached(worker_table_find(&d->workers, worker));
+}
+
 /* Returns NULL, or why they cannot be packed now. */
 static const char *check_workers(const struct director *d, const struct job *job,
 				 const struct directories *directories, char text[RPC_ERROR_MAX])
 {
+	const struct directory *absent = NULL;
 	char label[STEP_LABEL_MAX];
+	bool has_others = false;
 
 	for (uint32_t i = 0; i < directories->count; i++) {
 		const struct directory *directory = &directories->items[i];
-		const struct id id = directory->source.worker;
-		const struct worker_entry *worker = worker_table_find(&d->workers, id);
-		const bool is_removed = worker_table_is_removed(&d->workers, id);
 
-		if (!directory->is_kept || (!is_removed && worker_entry_is_attached(worker)))
+		if (!directory->is_kept)
 			continue;
-		if (directories->count == 1)
-			return is_removed
-				       ? "the job's directory was on a worker that has been removed"
-				       : "the job's directory is on a worker that is not "
-					 "connected; "
-					 "try again once it is back";
-		snprintf(
-			text, RPC_ERROR_MAX,
-			"the directory of step %s is on a worker that is not connected; choose the "
-			"others with --step, as `witan job steps` lists them",
-			job_step_label(job, directory->step, label));
-		return text;
+		if (is_reachable(d, directory->source.worker))
+			has_others = true;
+		else if (!absent)
+			absent = directory;
 	}
-	return NULL;
+	if (!absent)
+		return NULL;
+	const bool is_removed = worker_table_is_removed(&d->workers, absent->source.worker);
+	const char *place = is_removed ? "was on a worker that has been removed"
+				       : "is on a worker that is not connected";
+	const char *advice = is_removed ? "" : "; try again once it is back";
+
+	if (has_others)
+		advice = "; choose the others with --step, as `witan job steps` lists them";
+	if (directories->count == 1)
+		snprintf(text, RPC_ERROR_MAX, "the job's directory %s%s", place, advice);
+	else
+		snprintf(text, RPC_ERROR_MAX, "the directory of step %s %s%s",
+			 job_step_label(job, absent->step, label), place, advice);
+	return text;
 }
 
 static void submit_packing_job(struct director *d, const struct job *job,
@@ -285,6 +303,18 @@ static void submit_packing_job(struct director *d, const struct job *job,
 	}
 }
 
+static void send_plan(struct director *d, const struct job *job,
+		      const struct directories *directories, const struct reply_target *reply)
+{
+	struct packing_plan plan = {.has_downloads = job->spec.exec_options.files.download.len > 0,
+				    .count = directories->count};
+
+	for (uint32_t i = 0; i < directories->count; i++)
+		plan.directories[i] = (struct planned_directory){directories->items[i].step,
+								 directories->items[i].is_kept};
+	reply_body(reply, ENCODE_BODY(d, packing_plan_encode, &plan), d->outbox);
+}
+
 void rpc_handle_job_pack(struct director *d, const struct rpc_request *request,
 			 const struct reply_target *reply)
 {
@@ -314,6 +344,8 @@ void rpc_handle_job_pack(struct director *d, const struct rpc_request *request,
 			     "show` says where they are if they could not be packed");
 	else if (conflict)
 		reply_conflict(d, reply, conflict);
+	else if (args.only_plans)
+		send_plan(d, &view.job, &directories, reply);
 	else
 		submit_packing_job(d, &view.job, &directories, &args, &origin);
 }

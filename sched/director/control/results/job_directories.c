@@ -178,7 +178,8 @@ bool job_directories_find_step(const struct director *d, const struct job *job, 
 	       (has_unpacked && unpacked_files_include(&job->results.unpacked, step));
 }
 
-/* Sets the attempt and the worker of each directory, in the order of the steps. Returns their number. */
+/* Sets the attempt and the worker of each directory, in the order of the steps. Returns their number.
+ * It leaves out those on removed workers. */
 static uint32_t list_directories(const struct director *d, const struct job *job,
 				 struct result_source out[STEPS_MAX])
 {
@@ -192,6 +193,8 @@ static uint32_t list_directories(const struct director *d, const struct job *job
 
 		if ((is_shared && has_shared) ||
 		    !job_directories_find_step(d, job, step, &out[count]))
+			continue;
+		if (worker_table_is_removed(&d->workers, out[count].worker))
 			continue;
 		has_shared = has_shared || is_shared;
 		count++;
@@ -226,8 +229,6 @@ void job_directories_describe(const struct director *d, const struct job *job, c
 	const uint32_t count = list_directories(d, job, sources);
 
 	for (uint32_t i = 0; i < count; i++) {
-		if (worker_table_is_removed(&d->workers, sources[i].worker))
-			continue;
 		if (!first)
 			first = worker_table_find(&d->workers, sources[i].worker);
 		else if (!id_equal(first->id, sources[i].worker))
