@@ -15,8 +15,7 @@
 #include "core/os/fd.h"
 #include "sched/api/backup_appender.h"
 
-#define DAMAGED_TRIES_MAX 3u
-#define GAPS_PRINTED_MAX  100u
+#define GAPS_PRINTED_MAX 100u
 /* A scheduler deletes such a file when it starts. */
 #define PARTIAL_PATH BLOB_DIRECTORY "/partial-restore"
 
@@ -32,8 +31,6 @@ struct file_download {
 	uint32_t gap_count; /* of the lines that name one of those */
 };
 
-enum blob_result { BLOB_COPIED, BLOB_IS_MISSING, BLOB_IS_DAMAGED };
-
 static int fail_write(const struct file_download *d)
 {
 	return fail(EXIT_ERROR, "cannot write %s: %s", d->path, strerror(errno));
@@ -41,91 +38,46 @@ static int fail_write(const struct file_download *d)
 
 static int write_records(struct file_download *d)
 {
-	const bool is_written = fwrite(d->records.data, d->records.len, 1, d->file) == 1;
+	const bool is_written =
+		d->records.len == 0 || fwrite(d->records.data, d->records.len, 1, d->file) == 1;
 
 	buffer_clear(&d->records);
 	return is_written ? EXIT_OK : fail_write(d);
 }
 
-/* Leaves `out` empty if no running scheduler has the blob, or it is a spare copy that is refused. */
-static int read_chunk(const struct file_download *d, struct bytes *out)
+static int copy_chunk(struct file_download *d)
 {
-	struct blob_request request = d->appender->request;
-	struct retry retry = retry_within(RETRY_PROGRESS, backup_read_patience_ms(&request.id));
+	struct backup_appender *a = d->appender;
+	struct retry retry = retry_within(RETRY_PROGRESS, backup_read_patience_ms(&a->request.id));
 	struct client *c = d->client;
+	int code;
 
-	/* A director that has just found its own copy missing asks the others next. */
-	for (bool is_second_try = false;; (void)retry_wait(&retry)) {
-		const int code =
-			client_try(c, RPC_BACKUP_READ, id_none,
-				   ARGUMENTS(blob_request_encode, &request), BACKUP_IDLE_MS, out);
-		const bool may_pass = code == EXIT_NO_DIRECTOR || code == EXIT_TIMEOUT;
+	do {
+		struct bytes chunk;
 
-		request.was_damaged = false;
+		code = client_try(c, RPC_BACKUP_READ, id_none,
+				  ARGUMENTS(blob_request_encode, &a->request), BACKUP_IDLE_MS,
+				  &chunk);
 		if (*c->interrupted)
 			return fail(EXIT_INTERRUPTED, "interrupted; %s was not written", d->path);
 		if (code == EXIT_OK)
-			return out->len > 0 ? EXIT_OK : fail_bad_response();
-		const bool has_failed = may_pass ? retry_is_over(&retry) : is_second_try;
-
-		if (has_failed && backup_appender_is_missing(d->appender, code)) {
-			*out = (struct bytes){0};
+			return backup_appender_take(a, chunk, &d->records) == OK
+				       ? write_records(d)
+				       : fail_bad_response();
+		if (backup_appender_take_failure(a, code, bytes_str(c->error)))
 			return EXIT_OK;
-		}
-		if (has_failed)
-			return fail(code,
-				    "cannot back up a file that is needed for %.*s: %s; %s was not "
-				    "written",
-				    BYTES_ARG(d->appender->line.needed_by), c->error, d->path);
-		is_second_try = is_second_try || !may_pass;
-	}
+	} while ((code == EXIT_NO_DIRECTOR || code == EXIT_TIMEOUT) && retry_wait(&retry));
+	return fail(code, "cannot back up a file that is needed for %.*s: %s; %s was not written",
+		    BYTES_ARG(a->line.needed_by), c->error, d->path);
 }
 
-static int copy_blob(struct file_download *d, enum blob_result *result)
+static int discard_records(const struct file_download *d)
 {
-	*result = BLOB_COPIED;
-	while (d->appender->is_reading) {
-		struct bytes chunk;
-		int code = read_chunk(d, &chunk);
+	const off_t start = ftello(d->file) - (off_t)d->appender->discard_size;
 
-		if (code != EXIT_OK)
-			return code;
-		if (chunk.len == 0) {
-			*result = BLOB_IS_MISSING;
-			return EXIT_OK;
-		}
-		const enum err err = backup_appender_take(d->appender, chunk, &d->records);
-
-		if (err == ERR_CORRUPT) {
-			*result = BLOB_IS_DAMAGED;
-			return EXIT_OK;
-		}
-		code = err == OK ? write_records(d) : fail_bad_response();
-		if (code != EXIT_OK)
-			return code;
-	}
+	if (fseeko(d->file, start, SEEK_SET) != 0 || ftruncate(fileno(d->file), start) != 0)
+		return fail_write(d);
 	return EXIT_OK;
-}
-
-static int add_blob(struct file_download *d)
-{
-	const off_t start = ftello(d->file);
-
-	for (uint32_t tries = 1;; tries++) {
-		enum blob_result result;
-		const int code = copy_blob(d, &result);
-
-		if (code != EXIT_OK || result == BLOB_COPIED)
-			return code;
-		buffer_clear(&d->records);
-		if (fseeko(d->file, start, SEEK_SET) != 0 || ftruncate(fileno(d->file), start) != 0)
-			return fail_write(d);
-		if (result == BLOB_IS_MISSING || tries == DAMAGED_TRIES_MAX) {
-			backup_appender_skip_blob(d->appender);
-			return EXIT_OK;
-		}
-		backup_appender_repeat_blob(d->appender);
-	}
 }
 
 static void note_left_out(struct file_download *d, struct left_out_files *left_out)
@@ -139,7 +91,7 @@ static void note_left_out(struct file_download *d, struct left_out_files *left_o
 	const struct blob_text name = blob_id_text(&line->id);
 
 	if (d->gap_count++ < GAPS_PRINTED_MAX)
-		fail(EXIT_ERROR, "%s", backup_gap_text(line).s);
+		fail(EXIT_ERROR, "%s", backup_appender_gap_text(d->appender).s);
 	if (kv_get(d->missing, bytes_str(name.s), &(struct bytes){0}) == OK)
 		return;
 	must_ok(kv_put(d->missing, bytes_str(name.s), BYTES("")));
@@ -154,7 +106,10 @@ static int add_all_blobs(struct file_download *d, struct left_out_files *left_ou
 	while (code == EXIT_OK) {
 		switch (backup_appender_next(d->appender)) {
 		case APPEND_READ:
-			code = add_blob(d);
+			code = copy_chunk(d);
+			break;
+		case APPEND_DISCARD:
+			code = discard_records(d);
 			break;
 		case APPEND_LEFT_OUT:
 			note_left_out(d, left_out);
@@ -177,7 +132,7 @@ int backup_files_append(struct client *c, struct bytes list, const uint8_t key[B
 	struct file_download d = {.client = c,
 				  .file = file,
 				  .path = path,
-				  .appender = backup_appender_open(list, key),
+				  .appender = backup_appender_open(list, key, BACKUP_TO_FILE),
 				  .records = BUFFER_INIT(FRAME_MAX),
 				  .missing = kv_open(SIZE_MAX / 2)};
 	const int code = add_all_blobs(&d, left_out);

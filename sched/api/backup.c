@@ -62,7 +62,8 @@ struct backup_gap_text backup_gap_text(const struct backup_line *line)
 	const struct bytes remedy =
 		line->remedy.len > 0
 			? line->remedy
-			: BYTES("start any scheduler that is down, and repeat the backup");
+			: BYTES("the schedulers are still counting its copies, so repeat the "
+				"backup in a few seconds to learn what to do");
 	struct backup_gap_text text;
 
 	snprintf(text.s, sizeof(text.s), "no running scheduler has an intact file for %.*s; %.*s",

@@ -2,6 +2,7 @@
 #include "sched/api/backup_appender.h"
 
 #include <sodium.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "core/base/limits.h"
@@ -11,21 +12,25 @@
 #define PATIENCE_MS           30000u
 #define PATIENCE_BYTES_PER_MS 5000u
 #define STEPS_PER_TURN        2000u
+#define DAMAGED_TRIES_MAX     3u
 
 /* A root is included only with all its parts. */
-enum blob_outcome { OUTCOME_UNKNOWN, OUTCOME_INCLUDED, OUTCOME_LEFT_OUT };
+enum blob_outcome { OUTCOME_UNKNOWN, OUTCOME_INCLUDED, OUTCOME_MISSING, OUTCOME_REFUSED };
 
 uint32_t backup_read_patience_ms(const struct blob_id *id)
 {
 	return (uint32_t)min_u64(PATIENCE_MS + id->size / PATIENCE_BYTES_PER_MS, INT32_MAX);
 }
 
-struct backup_appender *backup_appender_open(struct bytes list, const uint8_t key[BACKUP_KEY_LEN])
+struct backup_appender *backup_appender_open(struct bytes list, const uint8_t key[BACKUP_KEY_LEN],
+					     enum backup_output output)
 {
 	struct backup_appender *a = aligned_alloc(alignof(struct backup_appender), sizeof(*a));
 
 	must(a);
-	*a = (struct backup_appender){.rest = list, .outcomes = kv_open(SIZE_MAX / 2)};
+	*a = (struct backup_appender){.rest = list,
+				      .checks_first = output == BACKUP_TO_STREAM,
+				      .outcomes = kv_open(SIZE_MAX / 2)};
 	memcpy(a->key, key, sizeof(a->key));
 	a->cipher.store_key = a->key;
 	buffer_init(&a->root, BLOB_ROOT_SIZE_MAX);
@@ -59,15 +64,24 @@ static void set_outcome(struct backup_appender *a, const struct blob_id *id,
 	must_ok(kv_put(a->outcomes, bytes_str(blob_id_text(id).s), bytes_of(&value, 1)));
 }
 
-static void begin_blob(struct backup_appender *a, struct blob_id id)
+static void begin_read(struct backup_appender *a, struct blob_id id, bool is_checked)
 {
 	a->is_reading = true;
+	a->is_checking = a->checks_first && !is_checked && id.size > FILE_CHUNK_MAX;
+	a->was_refused = false;
+	a->written_size = 0;
 	a->request = (struct blob_request){.id = id, .knows_heads = blob_parts_have_heads(&id)};
 	a->cipher_before_blob = a->cipher;
 	if (id.parts_size > 0)
 		buffer_clear(&a->root);
 	/* A pack that its owner has built wrongly is copied as it is, and stops no backup. */
 	blob_hash_init(&a->hash, &id, BLOB_CHECK_CRC);
+}
+
+static void begin_blob(struct backup_appender *a, struct blob_id id)
+{
+	a->damage_count = 0;
+	begin_read(a, id, false);
 }
 
 static void visit_next_part(struct backup_appender *a)
@@ -77,8 +91,8 @@ static void visit_next_part(struct backup_appender *a)
 
 	if (outcome == OUTCOME_UNKNOWN)
 		begin_blob(a, part);
-	else if (outcome == OUTCOME_LEFT_OUT)
-		set_outcome(a, &a->line.id, OUTCOME_LEFT_OUT);
+	else if (outcome != OUTCOME_INCLUDED)
+		set_outcome(a, &a->line.id, outcome);
 }
 
 static enum err begin_line(struct backup_appender *a)
@@ -97,6 +111,10 @@ static enum err begin_line(struct backup_appender *a)
 
 enum append_step backup_appender_next(struct backup_appender *a)
 {
+	if (a->must_discard) {
+		a->must_discard = false;
+		return APPEND_DISCARD;
+	}
 	while (!a->is_reading) {
 		if (a->step_count++ == STEPS_PER_TURN) {
 			a->step_count = 0;
@@ -119,21 +137,62 @@ enum append_step backup_appender_next(struct backup_appender *a)
 	return APPEND_READ;
 }
 
-static enum err finish_blob(struct backup_appender *a)
+static void discard_records(struct backup_appender *a)
 {
-	const struct blob_id *id = &a->request.id;
+	a->cipher = a->cipher_before_blob;
+	a->discard_size = a->written_size;
+	a->must_discard = a->written_size > 0;
+}
+
+static void leave_out_blob(struct backup_appender *a, enum blob_outcome outcome)
+{
+	discard_records(a);
+	a->is_reading = false;
+	set_outcome(a, &a->request.id, outcome);
+	set_outcome(a, &a->line.id, outcome);
+}
+
+/* The report makes the director check its copy, and replace it. */
+static void handle_damage(struct backup_appender *a)
+{
+	if (++a->damage_count == DAMAGED_TRIES_MAX) {
+		leave_out_blob(a, OUTCOME_MISSING);
+		return;
+	}
+	discard_records(a);
+	begin_read(a, a->request.id, false);
+	a->request.was_damaged = true;
+}
+
+static void write_chunk(struct backup_appender *a, struct bytes chunk, struct buffer *out)
+{
+	const size_t start = out->len;
+
+	if (a->written_size == 0)
+		backup_write_record(&a->cipher, bytes_str(blob_id_text(&a->request.id).s), out);
+	backup_write_record(&a->cipher, chunk, out);
+	a->written_size += out->len - start;
+}
+
+static void take_last_chunk(struct backup_appender *a, struct bytes chunk, struct buffer *out)
+{
+	const struct blob_id id = a->request.id;
 	struct blob_parts parts;
 
-	if (!blob_hash_matches(&a->hash))
-		return ERR_CORRUPT;
-	if (id->parts_size > 0) {
-		if (blob_parts_decode(buffer_bytes(&a->root), &parts) != OK)
-			return ERR_CORRUPT;
-		a->parts = parts;
+	if (!blob_hash_matches(&a->hash) ||
+	    (id.parts_size > 0 && blob_parts_decode(buffer_bytes(&a->root), &parts) != OK)) {
+		handle_damage(a);
+		return;
 	}
-	set_outcome(a, id, OUTCOME_INCLUDED);
+	if (a->is_checking) {
+		begin_read(a, id, true);
+		return;
+	}
+	write_chunk(a, chunk, out);
+	if (id.parts_size > 0)
+		a->parts = parts;
+	set_outcome(a, &id, OUTCOME_INCLUDED);
 	a->is_reading = false;
-	return OK;
 }
 
 enum err backup_appender_take(struct backup_appender *a, struct bytes chunk, struct buffer *out)
@@ -145,36 +204,49 @@ enum err backup_appender_take(struct backup_appender *a, struct bytes chunk, str
 		return ERR_MALFORMED;
 	if (request->id.parts_size > 0 && buffer_append(&a->root, chunk) != OK)
 		return ERR_MALFORMED;
-	if (request->offset == 0)
-		backup_write_record(&a->cipher, bytes_str(blob_id_text(&request->id).s), out);
-	backup_write_record(&a->cipher, chunk, out);
 	blob_hash_update(&a->hash, chunk);
-	request->was_damaged = false;
+	a->was_refused = request->was_damaged = false;
 	request->offset += chunk.len;
-	return request->offset < request->id.size ? OK : finish_blob(a);
+	if (request->offset == request->id.size)
+		take_last_chunk(a, chunk, out);
+	else if (!a->is_checking)
+		write_chunk(a, chunk, out);
+	return OK;
 }
 
-bool backup_appender_is_missing(const struct backup_appender *a, int code)
+bool backup_appender_take_failure(struct backup_appender *a, int code, struct bytes error)
 {
-	/* A director that has no room refuses without looking for the blob. */
-	if (code == EXIT_ERROR && (a->line.place == BACKUP_SPARE || a->line.remedy.len > 0))
+	const bool is_missing = code == blob_state_error(BLOB_MISSING).code;
+
+	/* Each further report would make the director check its copy again. */
+	if (a->request.was_damaged) {
+		a->request.was_damaged = false;
 		return true;
-	return code == blob_state_error(BLOB_MISSING).code;
+	}
+	if (!is_missing && code != EXIT_ERROR)
+		return false;
+	/* A director that has just found its own copy missing asks the others next. */
+	if (!a->was_refused) {
+		a->was_refused = true;
+		return true;
+	}
+	if (!is_missing)
+		snprintf(a->refusal, sizeof(a->refusal), "%.*s", BYTES_ARG(error));
+	leave_out_blob(a, is_missing ? OUTCOME_MISSING : OUTCOME_REFUSED);
+	return true;
 }
 
-void backup_appender_repeat_blob(struct backup_appender *a)
+struct backup_gap_text backup_appender_gap_text(const struct backup_appender *a)
 {
-	a->cipher = a->cipher_before_blob;
-	begin_blob(a, a->request.id);
-	a->request.was_damaged = true;
-}
+	struct backup_gap_text text;
 
-void backup_appender_skip_blob(struct backup_appender *a)
-{
-	a->cipher = a->cipher_before_blob;
-	a->is_reading = false;
-	set_outcome(a, &a->request.id, OUTCOME_LEFT_OUT);
-	set_outcome(a, &a->line.id, OUTCOME_LEFT_OUT);
+	if (a->line.remedy.len > 0 || find_outcome(a, &a->line.id) != OUTCOME_REFUSED)
+		return backup_gap_text(&a->line);
+	snprintf(text.s, sizeof(text.s),
+		 "the director cannot serve a file for %.*s: %.160s; correct that or run `witan "
+		 "director switch-over`, and repeat the backup",
+		 BYTES_ARG(a->line.needed_by), a->refusal);
+	return text;
 }
 
 void backup_appender_finish(struct backup_appender *a, struct buffer *out)

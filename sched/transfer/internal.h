@@ -270,6 +270,8 @@ void cache_step(struct transfer *t, const struct event *event);
 enum blob_state verify_start(struct transfer *t, const struct blob_id *id);
 /* The same for a blob that could not be read, if it is still here. */
 void verify_suspect(struct transfer *t, const struct blob_id *id);
+/* Whether the disk has failed to read the blob, which is fetched anew if that repeats. */
+bool verify_may_replace(const struct transfer *t, const struct blob_id *id);
 void verify_complete_read(struct transfer *t, const struct event *event);
 void verify_turn(struct transfer *t);
 uint64_t verify_deadline_us(const struct transfer *t);
@@ -349,6 +351,14 @@ static inline void scan_await(struct transfer *t)
 	t->scan.is_next_awaited = true;
 }
 
+/* Delete a copy that is damaged or gone. A scan follows at once, which counts the loss and repairs it. */
+static inline void scan_drop_copy(struct transfer *t, const struct blob_id *id)
+{
+	blob_table_remove(&t->table, id, t->outbox);
+	if (t->config.map)
+		scan_await(t);
+}
+
 static inline bool scan_is_awaited(const struct transfer *t)
 {
 	return t->scan.is_next_awaited || t->scan.is_current_awaited;
@@ -369,6 +379,8 @@ void ledger_handle_change(struct transfer *t);
 void ledger_handle_member(struct transfer *t, const struct notification *notification);
 /* Scan the state, and ask every scheduler again. */
 void ledger_recount(struct transfer *t);
+/* That scheduler has said that it lacks the blob. */
+void ledger_doubt_holder(struct transfer *t, struct id scheduler, const struct blob_id *id);
 void ledger_step(struct transfer *t, const struct event *event);
 void ledger_turn(struct transfer *t);
 uint64_t ledger_deadline_us(const struct transfer *t);

@@ -88,6 +88,23 @@ static struct ledger_entry *add_entry(struct transfer *t, const struct blob_id *
 	return &ledger->entries[ledger->count++];
 }
 
+static void doubt_answer(struct ledger_peer *peer, uint32_t slot)
+{
+	peer->answers[slot].is_asked = peer->answers[slot].is_fresh = false;
+	peer->cursor = (uint32_t)min_u64(peer->cursor, slot);
+}
+
+/* The new questions tell the others of the loss, and make them check their own copies. */
+static void mark_absent(struct ledger *ledger, struct ledger_entry *entry)
+{
+	if (!entry->is_here)
+		return;
+	entry->is_here = false;
+	entry->trusted_until_us = 0;
+	for (uint32_t i = 0; i < ledger->peer_count; i++)
+		doubt_answer(&ledger->peers[i], (uint32_t)(entry - ledger->entries));
+}
+
 void ledger_enter(struct transfer *t, struct bytes key, const struct blob_id *id,
 		  enum blob_need need)
 {
@@ -120,8 +137,8 @@ void ledger_enter(struct transfer *t, struct bytes key, const struct blob_id *id
 		entry->is_here = true;
 	} else if (!blob_table_find(&t->table, id) || part_list_find(t, id) ||
 		   id->parts_size == 0) {
-		entry->is_here =
-			false; /* otherwise it is a root whose list has yet to be read again */
+		mark_absent(ledger,
+			    entry); /* otherwise it is a root whose list has yet to be read again */
 	}
 }
 
@@ -169,7 +186,7 @@ bool ledger_awaits_state(const struct transfer *t)
 static void ask_again(struct ledger *ledger, struct ledger_peer *peer)
 {
 	for (uint32_t slot = 0; slot < ledger->count; slot++)
-		peer->answers[slot].is_asked = peer->answers[slot].is_fresh = false;
+		doubt_answer(peer, slot);
 	memset(peer->requests, 0, sizeof(peer->requests));
 	peer->cursor = 0;
 }
@@ -253,10 +270,30 @@ static bool asks_holders(const struct transfer *t)
 
 static void send_request(struct transfer *t, struct ledger_request *request)
 {
+	const struct ledger_entry *entry = ledger_find(t->ledger, &request->id);
+	const struct blob_request args = {.id = request->id, .is_lacking = !entry->is_here};
+
 	request->request_id = ++t->last_serial;
 	request->round.deadline_us = t->now_us + PEER_TIMEOUT_US;
-	peer_round_send(&request->round, RPC_BLOB_COPY, request->request_id,
-			&(struct blob_request){.id = request->id}, t->outbox);
+	peer_round_send(&request->round, RPC_BLOB_COPY, request->request_id, &args, t->outbox);
+}
+
+void ledger_doubt_holder(struct transfer *t, struct id scheduler, const struct blob_id *id)
+{
+	struct ledger *ledger = t->ledger;
+	const struct ledger_entry *entry = ledger_find(ledger, id);
+
+	if (!entry)
+		return;
+	const uint32_t slot = (uint32_t)(entry - ledger->entries);
+
+	for (uint32_t i = 0; i < ledger->peer_count; i++) {
+		const enum holding holding = ledger->peers[i].answers[slot].holding;
+
+		if (id_equal(t->schedulers[i].peer.id, scheduler) &&
+		    (holding == HOLDING_HELD || holding == HOLDING_LEAVING))
+			doubt_answer(&ledger->peers[i], slot);
+	}
 }
 
 static enum holding holding_of(const struct rpc_response *response)

@@ -3,8 +3,11 @@
  *
  * The scan enters the blobs, and says which are here. Each other scheduler is asked with
  * RPC_BLOB_COPY, which also makes it fetch what it lacks. A pinned blob is never evicted, so a holder
- * is asked again only if gossip has news of it, in a recount, or while somebody asks about a scheduler
- * that is down: it may have deleted a damaged copy. The others are asked until they have it.
+ * is asked again only if gossip has news of it, in a recount, after a loss, or while somebody asks about
+ * a scheduler that is down. The others are asked until they have it.
+ *
+ * A scheduler that loses its copy asks all others again. Each question says whether its sender lacks the
+ * blob, so whoever still counts that copy asks in return.
  *
  * A scheduler that leaves first withdraws: from then on, it says so in every answer. Only then does
  * it ask for a recount. So of two that leave, at most one can count on the other, and that other

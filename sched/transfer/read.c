@@ -177,8 +177,7 @@ static void finish_read(struct transfer *t, const struct blob_read *read, const 
 		outbox_log(t->outbox, LOG_LEVEL_WARN,
 			   "stored upload is missing or truncated: file=%s",
 			   blob_id_path(&read->id).s);
-		blob_table_remove(&t->table, &read->id, t->outbox);
-		t->scan.stale = true;
+		scan_drop_copy(t, &read->id);
 	} else if (blob && err == ERR_CORRUPT) {
 		verify_suspect(t, &read->id);
 	} else if (blob && read->is_check) {

@@ -311,9 +311,13 @@ static void serve_backup(struct transfer *t, const struct caller *caller,
 					      ? BLOB_READY
 					      : blob_fetches_want_one(t, &args->id, id_none);
 	const bool lacks_room = state == BLOB_QUOTA_FULL || state == BLOB_TOO_LARGE;
+	/* A scheduler that has sent wrong bytes checks its copy, and deletes it. */
+	const bool tries_another_copy = state == BLOB_DAMAGED || verify_may_replace(t, &args->id);
 
 	if (state == BLOB_READY)
 		blob_reads_start(t, caller, args);
+	else if (tries_another_copy)
+		caller_respond(caller, blob_state_error(BLOB_PENDING), t->outbox);
 	else if (lacks_room) /* finally, so that the backup can skip a spare copy */
 		caller_refuse(caller, EXIT_ERROR, blob_state_text(state), t->outbox);
 	else
@@ -345,6 +349,8 @@ static void handle_blob_request(struct transfer *t, const struct event *event,
 		caller_refuse(&caller, EXIT_DENIED, "only a scheduler may ask for a copy",
 			      t->outbox);
 	} else if (request->method == RPC_BLOB_COPY) {
+		if (args.is_lacking)
+			ledger_doubt_holder(t, caller.peer.id, &args.id);
 		replicas_poll(t, &caller, &args, false);
 	} else {
 		redirects_receive(t, &caller, &args);

@@ -56,6 +56,17 @@ void verify_suspect(struct transfer *t, const struct blob_id *id)
 	(void)verify_start(t, id);
 }
 
+bool verify_may_replace(const struct transfer *t, const struct blob_id *id)
+{
+	for (uint32_t i = 0; i < VERIFICATIONS_MAX; i++) {
+		const struct verification *v = t->verifications[i];
+
+		if (v && blob_id_equal(&v->id, id))
+			return v->disk_error_count > 0 && schedulers_any_live(t);
+	}
+	return false;
+}
+
 /* An error such as a lack of descriptors is no reason to delete a copy. One of the disk may pass, so it
  * has to repeat, and there must be a scheduler to fetch another copy from. */
 static bool is_conclusive(const struct transfer *t, const struct verification *v, enum err err)
@@ -105,8 +116,7 @@ static bool take_chunk(struct transfer *t, struct verification *v, const struct 
 	}
 	outbox_log(t->outbox, LOG_LEVEL_WARN, "stored upload is damaged, and is deleted: file=%s",
 		   blob_id_path(&v->id).s);
-	blob_table_remove(&t->table, &v->id, t->outbox);
-	t->scan.stale = true;
+	scan_drop_copy(t, &v->id);
 	return false;
 }
 

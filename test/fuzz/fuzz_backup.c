@@ -36,7 +36,8 @@ static void read_at_each_stage(struct bytes input)
 /* Read the input as a list of files, and also as the content of each. */
 static void append_files(struct bytes input)
 {
-	struct backup_appender *appender = backup_appender_open(input, store_key);
+	struct backup_appender *appender = backup_appender_open(
+		input, store_key, input.len % 2 ? BACKUP_TO_FILE : BACKUP_TO_STREAM);
 	AUTO_BUFFER records = BUFFER_INIT(FRAME_MAX);
 	enum append_step step = APPEND_LEFT_OUT;
 
@@ -44,7 +45,7 @@ static void append_files(struct bytes input)
 		step = backup_appender_next(appender);
 		buffer_clear(&records);
 		if (step == APPEND_READ && backup_appender_take(appender, input, &records) != OK)
-			backup_appender_skip_blob(appender);
+			(void)backup_appender_take_failure(appender, EXIT_ERROR, input);
 	}
 	backup_appender_close(appender);
 }

@@ -1,5 +1,5 @@
 /* Streams a backup: the rows as the director sends them, and then the files. What has been sent cannot
- * be taken back, so a file that only now turns out to be missing or damaged breaks off the transfer. */
+ * be taken back, so each file is checked before its first byte goes out (backup_appender.h). */
 #include "net/http/api/operations.h"
 #include "net/http/api/value.h"
 #include "sched/api/backup_appender.h"
@@ -11,7 +11,6 @@ struct backup_download {
 	struct backup_request next;
 	struct buffer file_list;
 	struct backup_appender *appender;
-	bool was_missing; /* the answer to the previous request */
 };
 
 static void download_fini(void *state)
@@ -26,68 +25,25 @@ static void download_fini(void *state)
 
 static void continue_files(struct exchange *x);
 
-static void fail_for_file(struct api_call *call)
-{
-	const struct backup_download *download = call->state;
-
-	api_fail(call, 409, NULL, "%s", backup_gap_text(&download->appender->line).s);
-}
-
-static void on_damage_reported(struct api_call *call, struct bytes body)
-{
-	(void)body;
-	fail_for_file(call);
-}
-
-static void send_read(struct api_call *call, api_result_fn *done)
-{
-	const struct backup_download *download = call->state;
-
-	api_rpc(call, RPC_BACKUP_READ,
-		blob_request_encode(&download->appender->request, api_arguments(call)), done);
-}
-
-/* The schedulers then replace the damaged copy, so that the next backup can succeed. */
-static void report_damage(struct api_call *call)
-{
-	struct backup_download *download = call->state;
-
-	backup_appender_repeat_blob(download->appender);
-	call->failed = NULL;
-	call->retry_window_ms = 0;
-	send_read(call, on_damage_reported);
-}
-
 static void on_file_chunk(struct api_call *call, struct bytes body)
 {
 	struct backup_download *download = call->state;
 	AUTO_BUFFER records = BUFFER_INIT(FRAME_MAX);
-	const enum err err = backup_appender_take(download->appender, body, &records);
 
-	download->was_missing = false;
-	if (err == OK)
-		exchange_stream_write(call->x, buffer_bytes(&records), continue_files);
-	else if (err == ERR_CORRUPT)
-		report_damage(call);
-	else
+	if (backup_appender_take(download->appender, body, &records) != OK)
 		api_fail_bad_response(call);
+	else if (records.len > 0)
+		exchange_stream_write(call->x, buffer_bytes(&records), continue_files);
+	else
+		continue_files(call->x);
 }
 
 static bool on_file_failure(struct api_call *call, const struct rpc_response *response)
 {
 	struct backup_download *download = call->state;
-	struct backup_appender *appender = download->appender;
 
-	if (!backup_appender_is_missing(appender, response->code))
+	if (!backup_appender_take_failure(download->appender, response->code, response->error))
 		return false;
-	if (download->was_missing && appender->request.offset > 0) {
-		fail_for_file(call);
-		return true;
-	}
-	/* A director that has just found its own copy missing asks the others next. */
-	if (download->was_missing)
-		backup_appender_skip_blob(appender);
-	download->was_missing = !download->was_missing;
 	exchange_after(call->x, 0, continue_files);
 	return true;
 }
@@ -116,10 +72,15 @@ static void continue_files(struct exchange *x)
 	case APPEND_READ:
 		call->failed = on_file_failure;
 		call->retry_window_ms = backup_read_patience_ms(&appender->request.id);
-		send_read(call, on_file_chunk);
+		api_rpc(call, RPC_BACKUP_READ,
+			blob_request_encode(&appender->request, api_arguments(call)),
+			on_file_chunk);
 		break;
 	case APPEND_LEFT_OUT:
-		fail_for_file(call);
+		api_fail(call, 409, NULL, "%s", backup_appender_gap_text(appender).s);
+		break;
+	case APPEND_DISCARD:
+		api_fail(call, 409, NULL, "a file was lost or damaged while it was being sent");
 		break;
 	case APPEND_AGAIN:
 		exchange_after(x, 0, continue_files);
@@ -149,7 +110,9 @@ static bool on_refusal(struct api_call *call, const struct rpc_response *respons
 {
 	if (response->kind != RPC_ERROR_CONFLICT)
 		return false;
-	api_fail(call, 409, NULL, "%.*s. Add warnings=true to get a backup of everything else",
+	api_fail(call, 409, NULL,
+		 "%.*s. Add warnings=true to get a backup of everything else; `witan store restore "
+		 "--check` names all that it lacks",
 		 BYTES_ARG(response->error));
 	return true;
 }
@@ -177,7 +140,7 @@ static void on_chunk(struct api_call *call, struct bytes body)
 		exchange_stream_write(call->x, chunk.data, request_chunk);
 	} else if (next->with_files) {
 		download->appender = backup_appender_open(buffer_bytes(&download->file_list),
-							  chunk.file_key.data);
+							  chunk.file_key.data, BACKUP_TO_STREAM);
 		exchange_stream_write(call->x, chunk.data, continue_files);
 	} else {
 		exchange_stream_write(call->x, chunk.data, NULL);
@@ -222,8 +185,9 @@ const struct api_operation api_store_backup = {
 	.summary = "Download an encrypted backup of the cluster state and the schedulers' files",
 	.description =
 		"Fails with 409 if a file that the schedulers have to keep is known to be "
-		"missing. The transfer breaks off if it is the first to find a file missing or "
-		"damaged, or if the director changes meanwhile.",
+		"missing. Without `warnings`, the transfer breaks off if it is the first to find "
+		"that a file has no intact copy. It also does if a file is lost while it is being "
+		"sent, or if the director changes meanwhile.",
 	.handler = start_backup,
 	.rpc = RPC_BACKUP,
 	.query = &backup_query_schema,

@@ -184,7 +184,7 @@ static void refuse_for_gaps(struct director *d, struct backup_session *session)
 	if (session->gap_count == 1)
 		snprintf(reason, sizeof(reason), "%s", session->first_gap.s);
 	else
-		snprintf(reason, sizeof(reason), "%s. `witan store backup` names %" PRIu32 " more",
+		snprintf(reason, sizeof(reason), "%s. Files are missing for %" PRIu32 " more",
 			 session->first_gap.s, session->gap_count - 1);
 	/* Not reply_conflict(), which would wait for another fence. */
 	outbox_respond(d->outbox, &reply->peer, reply->purpose, reply->request_id,

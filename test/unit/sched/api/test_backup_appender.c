@@ -20,7 +20,8 @@ static void long_list_without_reads_takes_many_turns(void **state)
 	(void)state;
 	for (uint32_t i = 0; i < LINE_COUNT; i++)
 		backup_line_append(&line, &list);
-	struct backup_appender *appender = backup_appender_open(buffer_bytes(&list), key);
+	struct backup_appender *appender =
+		backup_appender_open(buffer_bytes(&list), key, BACKUP_TO_FILE);
 
 	while (counts[APPEND_DONE] + counts[APPEND_MALFORMED] == 0)
 		counts[backup_appender_next(appender)]++;
