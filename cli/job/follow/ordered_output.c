@@ -275,7 +275,7 @@ static bool await_reader(uint32_t stream, int64_t deadline_ms, int wake_fd)
 	return poll(fds, 2, timeout_until(deadline_ms)) > 0 && fds[0].revents != 0;
 }
 
-/* Returns how much it has printed. */
+/* Returns how much it has printed, without a write that has failed. */
 static size_t print_some(struct ordered_output *o, uint32_t stream, struct bytes data,
 			 int64_t deadline_ms, int wake_fd)
 {
@@ -289,6 +289,8 @@ static size_t print_some(struct ordered_output *o, uint32_t stream, struct bytes
 		if (o->may_block[stream])
 			len = (size_t)min_u64(len, PIPE_BUF);
 		printer_write(&o->printer, stream, 0, bytes_of(data.data + done, len));
+		if (o->printer.closed)
+			break;
 		done += len;
 	}
 	return done;
