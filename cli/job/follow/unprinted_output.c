@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <glob.h>
 #include <limits.h>
+#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -91,6 +92,9 @@ void unprinted_output_save(struct ordered_output *o, const struct job_elements *
 
 	if (!ordered_output_holds_any(o))
 		return;
+	/* The labels can exceed `ulimit -f`, and the command has yet to cancel its job. */
+	void (*const previous)(int) = signal(SIGXFSZ, SIG_IGN);
+
 	snprintf(directory, sizeof(directory), DIRECTORY_FORMAT, parent_directory(),
 		 id_text(array->job).s, "XXXXXX");
 	if (mkdtemp(directory) && save_in(directory, o, array))
@@ -98,9 +102,9 @@ void unprinted_output_save(struct ordered_output *o, const struct job_elements *
 	else
 		fail(EXIT_ERROR,
 		     "cannot save all of the unprinted output in %s: %s; `witan logs %.8s` prints "
-		     "what "
-		     "the cluster still has",
+		     "what the cluster still has",
 		     directory, strerror(errno), id_text(array->job).s);
+	signal(SIGXFSZ, previous);
 }
 
 void unprinted_output_mention(struct id array)
