@@ -164,8 +164,7 @@ static enum wait_cause array_reason(const struct array_state *array, char out[RE
 	if (array->entry->awaits_reader) {
 		snprintf(out, REASON_TEXT_MAX,
 			 "waits for the command that follows the array to take its output; if that "
-			 "is "
-			 "stopped or gone, `witan job fetch %.8s --results DIR` takes over",
+			 "is stopped or gone, `witan job fetch %.8s --results DIR` takes over",
 			 id_text(array->job).s);
 		return WAIT_CAUSE_OTHER;
 	}
