@@ -461,8 +461,10 @@ static void finish_for_command(void *context, struct client *c)
 {
 	const struct early_output *e = context;
 
-	if (e->ordered != NULL)
+	if (e->ordered != NULL) {
+		ordered_output_recover(e->ordered);
 		unprinted_output_save(e->ordered, e->elements);
+	}
 	leave_for_command(e, c);
 }
 

@@ -6,6 +6,7 @@
 #include <fcntl.h>
 #include <limits.h>
 #include <poll.h>
+#include <stdatomic.h>
 #include <stdlib.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
@@ -21,6 +22,7 @@
 #include "core/os/fd.h"
 
 #define SEGMENTS_MAX 8000000u
+#define NO_SLOT      UINT32_MAX
 #define READ_SIZE    65536u
 /* A reader that takes a write within this time gets it without a detour through the file. */
 #define DIRECT_WAIT_MS 5
@@ -34,9 +36,11 @@ struct output_segment {
 	uint64_t size; /* 0 marks the end of an element behind the head */
 };
 
-/* Its pages are allocated as they are used. */
+/* Its pages are allocated as they are used. A child reads it after the command was killed, so segments move
+ * one at a time, and each is whole in a slot other than the vacant one. */
 struct segment_table {
 	uint32_t first, count;
+	uint32_t vacant;                  /* NO_SLOT, except while segments move */
 	struct output_segment segments[]; /* by position, from `first` to `count` */
 };
 
@@ -55,8 +59,9 @@ static void create_table(struct ordered_output *o)
 		o->table = mmap(NULL, table_size(o->segments_max), PROT_READ | PROT_WRITE,
 				MAP_SHARED | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
 		if (o->table != MAP_FAILED)
-			return;
+			break;
 	}
+	o->table->vacant = NO_SLOT;
 }
 
 static bool is_table_full(const struct ordered_output *o)
@@ -118,17 +123,55 @@ static struct output_segment *find_last(const struct ordered_output *o, uint32_t
 	return &o->table->segments[end - 1];
 }
 
+/* The compiler must not reorder this with other changes to the table. */
+static void set_in_order(uint32_t *field, uint32_t value)
+{
+	atomic_signal_fence(memory_order_seq_cst);
+	*field = value;
+	atomic_signal_fence(memory_order_seq_cst);
+}
+
 static void insert_segment(struct ordered_output *o, struct output_segment segment)
 {
-	if (o->table->first > o->table->count / 2) {
-		o->table->count -= o->table->first;
-		memmove(o->table->segments, o->table->segments + o->table->first,
-			o->table->count * sizeof(*o->table->segments));
-		o->table->first = 0;
+	struct segment_table *t = o->table;
+
+	if (t->first > t->count / 2) {
+		memcpy(t->segments, t->segments + t->first,
+		       (t->count - t->first) * sizeof(*t->segments));
+		set_in_order(&t->count, t->count - t->first);
+		set_in_order(&t->first, 0);
 	}
 	const uint32_t place = find_end(o, segment.position);
 
-	INSERT_AT(o->table->segments, o->table->count, place, segment);
+	set_in_order(&t->vacant, t->count);
+	set_in_order(&t->count, t->count + 1);
+	for (uint32_t i = t->vacant; i > place; i--) {
+		t->segments[i] = t->segments[i - 1];
+		set_in_order(&t->vacant, i - 1);
+	}
+	t->segments[place] = segment;
+	set_in_order(&t->vacant, NO_SLOT);
+}
+
+static void remove_segment(struct segment_table *t, uint32_t place)
+{
+	set_in_order(&t->vacant, place);
+	for (uint32_t i = place; i + 1 < t->count; i++) {
+		t->segments[i] = t->segments[i + 1];
+		set_in_order(&t->vacant, i + 1);
+	}
+	set_in_order(&t->count, t->count - 1);
+	set_in_order(&t->vacant, NO_SLOT);
+}
+
+void ordered_output_recover(struct ordered_output *o)
+{
+	struct segment_table *t = o->table;
+
+	if (t->first > t->count) /* the segments have just been copied to the start */
+		t->first = 0;
+	if (t->vacant != NO_SLOT)
+		t->segments[t->vacant].size = 0;
 }
 
 static void punch_hole(const struct ordered_output *o, uint64_t offset, uint64_t size)
@@ -152,7 +195,7 @@ static void drop_element(struct ordered_output *o, uint32_t position)
 		const uint32_t place = (uint32_t)(last - o->table->segments);
 		const struct output_segment dropped = *last;
 
-		REMOVE_AT(o->table->segments, o->table->count, place);
+		remove_segment(o->table, place);
 		free_range(o, dropped.offset, dropped.size);
 	}
 }

@@ -77,7 +77,9 @@ void ordered_output_print(struct ordered_output *o, int64_t deadline_ms, int wak
 /* Prints all of the backlog, unless the user interrupts. */
 void ordered_output_drain(struct ordered_output *o);
 
-/* These two are for a command that prints no more. They also work in its child, once it has died. */
+/* For the child of a command that has died, perhaps during a change. It may then use the next two. */
+void ordered_output_recover(struct ordered_output *o);
+/* These two are for a command that prints no more. */
 bool ordered_output_holds_any(const struct ordered_output *o);
 typedef bool ordered_output_sink(void *context, uint32_t position, uint32_t stream,
 				 struct bytes data);
