@@ -376,8 +376,7 @@ static int take_all_output(struct array_follower *f)
 	if (!f->output.is_closed || code == EXIT_INTERRUPTED || !is_stdout_pipe())
 		unprinted_output_save(&f->ordered, &f->rounds.job);
 	array_reading_end(c, options,
-			  code == EXIT_OK && !f->output.is_closed &&
-				  f->output.unreachable_count == 0);
+			  code == EXIT_OK && !f->output.is_closed && !f->rounds.has_missed_output);
 	f->output.is_lost = f->output.is_lost || code == EXIT_ERROR;
 	return code == EXIT_ERROR ? EXIT_OK : code;
 }
