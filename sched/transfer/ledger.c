@@ -137,8 +137,8 @@ void ledger_enter(struct transfer *t, struct bytes key, const struct blob_id *id
 		entry->is_here = true;
 	} else if (!blob_table_find(&t->table, id) || part_list_find(t, id) ||
 		   id->parts_size == 0) {
-		mark_absent(ledger,
-			    entry); /* otherwise it is a root whose list has yet to be read again */
+		/* Otherwise it is a root whose list has yet to be read again. */
+		mark_absent(ledger, entry);
 	}
 }
 
@@ -268,10 +268,16 @@ static bool asks_holders(const struct transfer *t)
 	return t->now_us < t->ledger->asks_holders_until_us;
 }
 
+/* A copy may have arrived since the scan. Two holders that both denied theirs would keep asking in return. */
+static bool is_lacking(const struct transfer *t, const struct blob_id *id)
+{
+	return !ledger_find(t->ledger, id)->is_here && !blob_is_usable(parts_find_whole(t, id));
+}
+
 static void send_request(struct transfer *t, struct ledger_request *request)
 {
-	const struct ledger_entry *entry = ledger_find(t->ledger, &request->id);
-	const struct blob_request args = {.id = request->id, .is_lacking = !entry->is_here};
+	const struct blob_request args = {.id = request->id,
+					  .is_lacking = is_lacking(t, &request->id)};
 
 	request->request_id = ++t->last_serial;
 	request->round.deadline_us = t->now_us + PEER_TIMEOUT_US;
