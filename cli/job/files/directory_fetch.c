@@ -94,15 +94,17 @@ static int await_packing_job(struct directory_fetch *f)
 	const struct id job = f->packed.packing_job;
 	struct job_progress progress = {.brief = true};
 	char text[PROGRESS_TEXT_MAX];
-	int64_t possible_ms = monotonic_ms(); /* when the fetch last was */
+	int64_t give_up_ms = INT64_MAX;
 	int code;
 
 	f->status.cursor = JOB_CURSOR_NOW;
 	f->c->interrupted = prompt_catch_interrupts();
 	while ((code = poll_status(f)) == EXIT_OK && !job_state_is_ended(f->status.state)) {
 		if (f->status.held || !is_refused_now(f))
-			possible_ms = monotonic_ms();
-		else if (monotonic_ms() - possible_ms >= REFUSAL_GRACE_MS)
+			give_up_ms = INT64_MAX;
+		else if (give_up_ms == INT64_MAX)
+			give_up_ms = monotonic_ms() + REFUSAL_GRACE_MS;
+		else if (monotonic_ms() >= give_up_ms)
 			break;
 		if (progress_next_message(&progress, &f->status, monotonic_ms(), text))
 			fail(EXIT_OK, "%s", text);
