@@ -18,8 +18,8 @@ struct packed_paths {
 	const char *job; /* the one whose directories it has packed, as the user has named it */
 	struct id packing_job;
 	struct packing_plan plan;
-	bool is_packed
-		[STEPS_MAX]; /* for each directory in the plan; the caller reports the others */
+	/* For each directory in the plan. The caller reports those that were not packed. */
+	bool is_packed[STEPS_MAX];
 	uint32_t packed_count;
 };
 
