@@ -38,7 +38,7 @@ static void note_latest_start(struct children *c)
 void children_tell_disk_watch(struct children *c)
 {
 	struct disk_watch *watch = &c->disks;
-	const bool has_jobs = !LIST_EMPTY(&c->running);
+	const bool has_jobs = !LIST_EMPTY(&c->running) || watch->starting_count > 0;
 
 	if (watch->sampler != NULL && watch->has_jobs != has_jobs)
 		disk_sampler_set_busy(watch->sampler, has_jobs);

@@ -213,6 +213,8 @@ void children_spawn(struct children *c, const struct spawn_request *spawn, uint6
 	if (!spawn->joins_attempt)
 		c->output_sharing.spool_max = spawn->spool_max;
 	c->reserving_count += child->has_reservation;
+	c->disks.starting_count++;
+	children_tell_disk_watch(c);
 	if (is_plain_step(spawn) && !child->isolated)
 		add_unisolated_step(c, child, spawn->directory);
 	if (refusal != NULL) {
@@ -256,7 +258,6 @@ static void add_running_child(struct children *c, struct child *child,
 	if (child_needs_memory_check(c, child) && c->next_memory_check_us == UINT64_MAX)
 		c->next_memory_check_us = 0;
 	LIST_INSERT_HEAD(&c->running, child, link);
-	children_tell_disk_watch(c);
 	child_check_command_end(c, child); /* its event may have come first */
 	child_set_polled(c, child, true);
 }
@@ -286,6 +287,7 @@ bool children_next_spawned(struct children *c, struct event *out)
 	out->spawned.workdir_missing = result->workdir_missing;
 	out->spawned.failed_call = result->error.text[0] ? result->error.text : NULL;
 	out->spawned.session = child->joining;
+	c->disks.starting_count -= !child->is_packer;
 	c->reap_due |= c->draining_count > 0; /* next_zombie() may have missed its exit */
 	if (result->err == OK && id_is_none(child->joining)) {
 		add_running_child(c, child, result, out->now_us);
@@ -297,6 +299,7 @@ bool children_next_spawned(struct children *c, struct event *out)
 			out->spawned.unpacked_directory = give_up_packer(c, child);
 		child_free(c, child);
 	}
+	children_tell_disk_watch(c);
 	return true;
 }
 

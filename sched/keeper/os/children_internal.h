@@ -134,6 +134,7 @@ struct memory_watch {
 struct disk_watch {
 	struct disk_sampler *sampler; /* NULL until children_watch_disks() */
 	bool has_jobs;                /* as the sampler was last told */
+	uint32_t starting_count;      /* of the children that are not packers */
 	struct disk_sample sample;
 	struct disk_pressure pressure[JOB_DISK_COUNT][DISK_RESOURCE_COUNT];
 	struct job_survey *survey; /* the one in progress, or NULL */
@@ -256,7 +257,7 @@ static inline bool child_has_raised_score(const struct child *child)
 
 /* --- child_disk.c --- */
 
-/* Call when `running` has changed. */
+/* Call when `running` or `starting_count` has changed. */
 void children_tell_disk_watch(struct children *c);
 uint64_t children_survey_due_us(const struct children *c);
 void children_start_survey(struct children *c, uint64_t now_us);

@@ -28,11 +28,13 @@
 /* Pending writes are flushed if they exceed this part of the free space, which bounds its lag. */
 #define PENDING_DIVISOR   8u
 #define PENDING_MIN_BYTES (UINT64_C(1) << 20)
-#define THREAD_STACK_SIZE (64u << 10)
+/* A longer wait means that a file system hangs. */
+#define FIRST_SAMPLE_WAIT_US SECOND_US
+#define THREAD_STACK_SIZE    (64u << 10)
 
 struct disk_sampler {
 	pthread_mutex_t lock;
-	pthread_cond_t wakeup;
+	pthread_cond_t wakeup, sampled;
 	pthread_t thread;
 	int event_fd;
 	bool has_thread, stopping, has_jobs;
@@ -120,11 +122,17 @@ static struct comparison compare(const struct disk_sample *before, const struct 
 	return result;
 }
 
-static void wait_us(struct disk_sampler *s, uint64_t delay_us)
+static struct timespec time_after(uint64_t delay_us)
 {
 	const uint64_t until_us = clock_read_us(CLOCK_MONOTONIC) + delay_us;
-	const struct timespec until = {.tv_sec = (time_t)(until_us / SECOND_US),
-				       .tv_nsec = (long)(until_us % SECOND_US) * 1000};
+
+	return (struct timespec){.tv_sec = (time_t)(until_us / SECOND_US),
+				 .tv_nsec = (long)(until_us % SECOND_US) * 1000};
+}
+
+static void wait_us(struct disk_sampler *s, uint64_t delay_us)
+{
+	const struct timespec until = time_after(delay_us);
 
 	if (!s->stopping)
 		pthread_cond_timedwait(&s->wakeup, &s->lock, &until);
@@ -158,6 +166,7 @@ static struct comparison take_sample(struct disk_sampler *s, bool has_rested)
 	const struct comparison result = compare(&s->sample, &sample);
 
 	s->sample = sample;
+	pthread_cond_signal(&s->sampled);
 	return result;
 }
 
@@ -196,6 +205,7 @@ struct disk_sampler *disk_sampler_open(const char *data_dir)
 	pthread_condattr_init(&attr);
 	pthread_condattr_setclock(&attr, CLOCK_MONOTONIC);
 	pthread_cond_init(&s->wakeup, &attr);
+	pthread_cond_init(&s->sampled, &attr);
 	pthread_condattr_destroy(&attr);
 	return s;
 }
@@ -217,6 +227,7 @@ void disk_sampler_close(struct disk_sampler *s)
 	if (s->has_thread)
 		pthread_join(s->thread, NULL);
 	pthread_cond_destroy(&s->wakeup);
+	pthread_cond_destroy(&s->sampled);
 	pthread_mutex_destroy(&s->lock);
 	close(s->event_fd);
 	free(s);
@@ -259,12 +270,24 @@ static void wake_thread(struct disk_sampler *s)
 	pthread_attr_destroy(&attr);
 }
 
+/* Called with the lock held. */
+static void begin_period(struct disk_sampler *s)
+{
+	const struct timespec until = time_after(FIRST_SAMPLE_WAIT_US);
+	const uint64_t period = s->sample.period;
+
+	wake_thread(s);
+	while (s->has_thread && s->sample.period == period)
+		if (pthread_cond_timedwait(&s->sampled, &s->lock, &until) != 0)
+			return;
+}
+
 void disk_sampler_set_busy(struct disk_sampler *s, bool has_jobs)
 {
 	pthread_mutex_lock(&s->lock);
 	s->has_jobs = has_jobs;
-	if (has_jobs)
-		wake_thread(s);
+	if (has_jobs && (s->is_resting || !s->has_thread))
+		begin_period(s);
 	pthread_mutex_unlock(&s->lock);
 }
 

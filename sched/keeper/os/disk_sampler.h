@@ -28,6 +28,8 @@ struct disk_sample disk_sampler_take(struct disk_sampler *sampler);
 /* Bring a sample up to date without the thread, which can hang. For a forked child, so it takes no lock. */
 void disk_sampler_refresh(const struct disk_sampler *sampler, struct disk_sample *sample);
 
+/* Call before the first job starts. After a rest, this waits for a sample: what a job took before that
+ * would be growth without a loss, and so could not explain a shortage. */
 void disk_sampler_set_busy(struct disk_sampler *sampler, bool has_jobs);
 /* "" for none. */
 void disk_sampler_set_launcher_dir(struct disk_sampler *sampler, const char *path);
