@@ -1,11 +1,15 @@
 /* `witan user`: the accounts that log in to the public interface with a password. */
 #include <sodium.h>
+#include <stdio.h>
 #include <unistd.h>
 
 #include "cli/base/prompt.h"
+#include "cli/client/arguments.h"
 #include "cli/cmd/access_common.h"
 #include "cli/cmd/accounts.h"
 #include "cli/cmd/commands.h"
+#include "core/base/text.h"
+#include "sched/api/user_removal.h"
 
 static int confirm_password(const char *password)
 {
@@ -50,6 +54,60 @@ static int run_change(struct command_context *ctx)
 		code = read_password_hash(ctx, request.password_hash);
 	return code == EXIT_OK ? access_call(ctx, method, &request) : code;
 }
+
+static int print_removal(const char *name, struct bytes body)
+{
+	struct user_removal removal;
+	uint32_t unfinished = 0;
+
+	if (user_removal_decode(body, &removal) != OK)
+		return fail_bad_response();
+	printf("Removed user %s\n", name);
+	for (struct removal_item item; removal_item_next(&removal.items, &item);) {
+		text_sanitize(item.name, false);
+		puts(removal_item_text(&item).message);
+		unfinished += item.finding == REMOVAL_ENTRY_UNFINISHED ||
+			      item.finding == REMOVAL_INVITE_UNFINISHED;
+	}
+	fflush(stdout);
+	text_sanitize(removal.note, false);
+	if (removal.note[0])
+		fail(EXIT_OK, "warning: %s", removal.note);
+	if (unfinished > 0)
+		return fail(EXIT_ERROR,
+			    "%u calendar entries or invites of %s are unchanged; run the "
+			    "commands above",
+			    unfinished, name);
+	return EXIT_OK;
+}
+
+static int run_remove(struct command_context *ctx)
+{
+	const char *heir = option_value(ctx->line, "--hand-over-to");
+	struct access_request request;
+	struct bytes body;
+	int code = access_prepare(ctx, NULL, &request);
+
+	if (code != EXIT_OK)
+		return code;
+	if (heir && (!heir[0] || strlen(heir) >= sizeof(request.heir)))
+		return fail(EXIT_USAGE,
+			    "--hand-over-to: expected a user, a token or a Unix account");
+	snprintf(request.heir, sizeof(request.heir), "%s", heir ? heir : "");
+	code = client_call(ctx->client, heir ? RPC_USER_HAND_OVER : RPC_USER_REMOVE, id_none,
+			   ARGUMENTS(access_request_encode, &request), FORWARD_TIMEOUT_MS, &body);
+	if (code != EXIT_OK)
+		return fail(code, "%s", ctx->client->error);
+	return print_removal(request.name, body);
+}
+
+static const struct command_option remove_options[] = {
+	{.name = "--hand-over-to",
+	 .value = "OWNER",
+	 .help = "Keep the tokens and calendar entries active, under this user, token or Unix "
+		 "account"},
+	{0},
+};
 
 static const struct command_option password_options[] = {
 	{.name = "--password-stdin", .help = "Read the password from the first line of stdin"},
@@ -118,13 +176,15 @@ static const struct command subcommands[] = {
 	{
 		.name = "remove",
 		.summary = "Remove a user",
-		.description = "Ends the user's sessions. The jobs, services, calendar entries and "
-			       "tokens that the user created remain. A later user with that name "
-			       "does not own them.",
+		.description =
+			"Ends the user's sessions, revokes the tokens and invites that they or "
+			"their tokens made, and pauses their calendar entries. Names these, and "
+			"what remains, such as jobs and services. A later user with that name "
+			"owns none of them.",
 		.arguments = {{.name = "NAME", .help = "Name of the user"}},
+		.options = {remove_options},
 		.examples = {"witan user remove ops"},
-		.run = run_change,
-		.action = RPC_USER_REMOVE,
+		.run = run_remove,
 	},
 	{0},
 };

@@ -300,8 +300,11 @@ struct rpc_method_info {
 	  .keyed = true)                                                                                \
 	/* access_request -> nothing */                                                                 \
 	X(RPC_USER_ROLE, 108, ROUTE_DIRECTOR, ACCESS_ADMIN, .privileged = true, .keyed = true)          \
-	/* access_request -> nothing */                                                                 \
+	/* access_request -> user_removal */                                                            \
 	X(RPC_USER_REMOVE, 109, ROUTE_DIRECTOR, ACCESS_ADMIN, .privileged = true, .keyed = true)        \
+	/* access_request -> user_removal */                                                            \
+	X(RPC_USER_HAND_OVER, 169, ROUTE_DIRECTOR, ACCESS_ADMIN, .privileged = true,                    \
+	  .keyed = true, .level = 10)                                                                   \
 	/* -> listing */                                                                                \
 	X(RPC_TOKENS, 110, ROUTE_DIRECTOR, ACCESS_ADMIN, .privileged = true, .repeatable = true)        \
 	/* access_request -> nothing */                                                                 \

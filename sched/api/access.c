@@ -8,7 +8,8 @@ CODEC(access_request,
       FIELD_ENUM(role, ACCESS_ADMIN + 1),
       FIELD_STR(password_hash),
       FIELD_FIXED(token.b),
-      FIELD_U64(ttl_s));
+      FIELD_U64(ttl_s),
+      FIELDS_IF_SET(FIELD_STR(heir)));
 
 CODEC(whoami_response,
       FIELD_U32(principal.uid),

@@ -2,6 +2,7 @@
  * hash them first (sched/auth/password.h, sched/auth/token.h). */
 #pragma once
 
+#include "sched/auth/owner.h"
 #include "sched/auth/password.h"
 #include "sched/auth/principal.h"
 #include "sched/auth/token.h"
@@ -11,13 +12,14 @@
 /* Ten years. A token that should last longer can have no expiry. */
 #define TOKEN_TTL_MAX_S (3650u * 24u * 3600u)
 
-/* The arguments of all these methods: [name, role, password_hash, token, ttl_s]. Fields that a
- * method does not use are zero. Only RPC_LOGIN_BEGIN has a response body.
+/* The arguments of all these methods: [name, role, password_hash, token, ttl_s, optional heir].
+ * Fields that a method does not use are zero.
  *
  *     RPC_USER_ADD        name, role, password_hash
  *     RPC_USER_PASSWORD   name, password_hash
  *     RPC_USER_ROLE       name, role
- *     RPC_USER_REMOVE     name
+ *     RPC_USER_REMOVE     name -> user_removal (sched/api/user_removal.h)
+ *     RPC_USER_HAND_OVER  name, heir (an owner) -> user_removal
  *     RPC_TOKEN_CREATE    name, role, token, ttl_s (0 for no expiry)
  *     RPC_TOKEN_REVOKE    name of a token, or of a user to end all of that user's sessions
  *     RPC_LOGIN_BEGIN     name -> the password hash as plain text; empty for an unknown user
@@ -31,6 +33,7 @@ struct access_request {
 	char password_hash[PASSWORD_HASH_SIZE];
 	struct token_hash token;
 	uint64_t ttl_s;
+	char heir[OWNER_KEY_MAX + 1];
 };
 
 MUST_USE enum err access_request_encode(const struct access_request *request, struct buffer *out);

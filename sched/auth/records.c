@@ -24,7 +24,8 @@ CODEC_CHECKED(token_record, check_token,
 	      FIELD_U64(created_us),
 	      FIELD_U64(expires_us),
 	      FIELD_U64(password_us),
-	      FIELD_STR(creator));
+	      FIELD_STR(creator),
+	      FIELDS_IF_SET(FIELD_STR(sponsor)));
 
 bool token_record_is_session(const struct token_record *token)
 {

@@ -1,7 +1,7 @@
 /* The stored users and tokens, and the verification of a token against them.
  *
  *     user/NAME    [role, password_hash, created_us, password_us]
- *     token/HASH   [name, role, created_us, expires_us, password_us, creator]
+ *     token/HASH   [name, role, created_us, expires_us, password_us, creator, optional sponsor]
  *
  * A token record is a named token, which has its own role, or a user's session. A session has the
  * user's current role, and is valid only while the user has the password that opened it. */
@@ -32,7 +32,8 @@ struct token_record {
 	uint64_t created_us;
 	uint64_t expires_us;            /* 0 for never */
 	uint64_t password_us;           /* of a session's user */
-	char creator[NAME_MAX_LEN + 1]; /* of a named token, for display */
+	char creator[NAME_MAX_LEN + 1]; /* of a named token, as principal_text() */
+	char sponsor[NAME_MAX_LEN + 1]; /* see sched/auth/sponsors.h; may be empty */
 };
 
 MUST_USE enum err user_record_encode(const struct user_record *user, struct buffer *out);

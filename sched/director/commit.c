@@ -52,7 +52,9 @@ static void run_commit_action(struct director *d, const struct commit_action *ac
 		admission_committed(d, action);
 		break;
 	case ON_COMMIT_REPLY_OK:
-		if (action->is_retry && !action->warning)
+		if (action->body.len > 0)
+			reply_body(&action->reply, buffer_bytes(&action->body), d->outbox);
+		else if (action->is_retry && !action->warning)
 			admission_confirm_retry(d, action->subject, &action->reply);
 		else
 			reply_ok_with_warning(d, &action->reply, action->warning);

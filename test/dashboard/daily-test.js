@@ -170,7 +170,10 @@ await test('a user is added with the keyboard, changed, linked and removed', asy
   await ui.click('Remove ann');
   await ui.role('dialog').press('Escape');
   assert.equal((await find('users', 'ann')).account, null);
-  await perform('Remove ann', {}, 'Remove user');
+  await ui.click('Remove ann');
+  await ui.click('Remove user');
+  await ui.see('witan job cancel --user login:ann');
+  await ui.confirm('Done');
   await ui.see('No users found');
 }, /400/);
 

@@ -14,6 +14,7 @@
 #include "sched/api/limits.h"
 #include "sched/api/role.h"
 #include "sched/api/services.h"
+#include "sched/api/user_removal.h"
 #include "sched/api/worker_columns.h"
 #include "sched/api/workers.h"
 #include "sched/auth/redact.h"
@@ -110,6 +111,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	ROUND_TRIP(service_request, body);
 	ROUND_TRIP(service_submit_request, body);
 	ROUND_TRIP(access_request, body);
+	ROUND_TRIP(user_removal, body);
 	ROUND_TRIP(authorize_request, body);
 	ROUND_TRIP(whoami_response, body);
 	ROUND_TRIP(user_record, body);

@@ -9,6 +9,7 @@
 #include "net/http/builtin/site.h"
 #include "sched/api/accounts.h"
 #include "sched/api/record_columns.h"
+#include "sched/api/user_removal.h"
 
 static const char *const roles[] = {"viewer", "operator", "admin", NULL};
 
@@ -147,11 +148,74 @@ const struct api_operation api_user_role = {
 	.body = &role_schema,
 };
 
+static API_SCHEMA(
+	remove_schema, "RemoveUserQuery", NULL,
+	FIELD("hand_over_to", STRING,
+	      "Keep the tokens and calendar entries active, under this user, token or Unix account",
+	      .min = 1, .max = OWNER_KEY_MAX));
+
+static API_SCHEMA(removal_item_schema, "UserRemovalItem", NULL,
+		  FIELD("kind", STRING,
+			"token, invite, calendar_entry, service, jobs, account, user or login_node",
+			.required = true),
+		  FIELD("name", STRING, "Its name or id; for jobs, their owner", .required = true),
+		  FIELD("outcome", STRING,
+			"revoked, paused, handed_over, remains, or unfinished if there was too "
+			"much to change",
+			.required = true),
+		  FIELD("message", STRING, "For people, with the command that ends what remains",
+			.required = true));
+
+static API_SCHEMA(removal_schema, "UserRemoval", NULL,
+		  FIELD("items", OBJECT, "What the user made, and what became of it",
+			.required = true, .list = true, .schema = &removal_item_schema),
+		  FIELD("warning", STRING, "Why the items are missing", .omit_null = true));
+
+static void on_user_removed(struct api_call *call, struct bytes body)
+{
+	struct user_removal removal;
+
+	if (user_removal_decode(body, &removal) != OK) {
+		api_fail_bad_response(call);
+		return;
+	}
+	json_t *items = json_array();
+
+	for (struct removal_item item; removal_item_next(&removal.items, &item);) {
+		const struct removal_text text = removal_item_text(&item);
+
+		json_array_append_new(items, json_pack("{s:s,s:o,s:s,s:o}", "kind", text.kind,
+						       "name", value_from_string(item.name),
+						       "outcome", text.outcome, "message",
+						       value_from_string(text.message)));
+	}
+	api_respond(call, json_pack("{s:o,s:o?}", "items", items, "warning",
+				    removal.note[0] ? value_from_string(removal.note) : NULL));
+}
+
+static void remove_user(struct api_call *call)
+{
+	struct change *change = read_change(call);
+
+	if (!change)
+		return;
+	struct access_request *request = &change->request;
+
+	value_copy(call->input, "hand_over_to", request->heir, sizeof(request->heir));
+	api_rpc(call, request->heir[0] ? RPC_USER_HAND_OVER : RPC_USER_REMOVE,
+		access_request_encode(request, api_arguments(call)), on_user_removed);
+}
+
 const struct api_operation api_user_remove = {
 	.id = "removeUser",
 	.summary = "Remove a user",
-	.handler = forward_change,
+	.description =
+		"Revokes the tokens and invites that the user or their tokens made, and pauses "
+		"their calendar entries.",
+	.handler = remove_user,
 	.rpc = RPC_USER_REMOVE,
+	.query = &remove_schema,
+	.response = &removal_schema,
 };
 
 static API_SCHEMA(link_schema, "LinkRequest", NULL,

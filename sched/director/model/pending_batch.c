@@ -110,6 +110,8 @@ void pending_batch_free(struct pending_batch *pending)
 	batch_fini(&pending->batch);
 	kv_close(pending->usage);
 	free(pending->jobs);
+	for (uint32_t i = 0; i < pending->action_count; i++)
+		buffer_fini(&pending->actions[i].body);
 	free(pending->actions);
 	free(pending);
 }

@@ -6,6 +6,7 @@
 #include "core/proto/rpc.h"
 #include "sched/auth/owner.h"
 #include "sched/auth/token_check.h"
+#include "sched/director/control/access/access_records.h"
 #include "sched/director/control/access/accounts.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/reply.h"
@@ -91,6 +92,7 @@ static rpc_handler *const handlers[] = {
 	[RPC_USER_PASSWORD] = rpc_handle_access_change,
 	[RPC_USER_ROLE] = rpc_handle_access_change,
 	[RPC_USER_REMOVE] = rpc_handle_access_change,
+	[RPC_USER_HAND_OVER] = rpc_handle_access_change,
 	[RPC_TOKEN_CREATE] = rpc_handle_access_change,
 	[RPC_TOKEN_REVOKE] = rpc_handle_access_change,
 	[RPC_USER_LINK] = rpc_handle_user_link,
@@ -117,6 +119,16 @@ static bool identify_caller(struct director *d, struct rpc_request *request,
 		reply_refuse_as(d, reply, EXIT_DENIED, RPC_ERROR_UNAUTHENTICATED,
 				token_status_error(status));
 	return status == TOKEN_VALID;
+}
+
+/* What such a caller made now would commit after the removal that should have found it. */
+static bool is_being_revoked(const struct director *d, const struct rpc_request *request,
+			     const struct principal *caller)
+{
+	const struct token_hash hash = token_hash_of(request->token);
+	struct token_record token;
+
+	return !caller->is_job && !token_record_read(access_records_view(d), &hash, &token);
 }
 
 static void refuse_below_level(struct director *d, const struct rpc_method_info *method,
@@ -151,6 +163,12 @@ void rpc_dispatch_request(struct director *d, const struct event *event)
 		return;
 	if (request.key[0] && repetitions_answer(d, &request, &reply))
 		return;
+	if (request.has_token && access_records_are_staged(d) &&
+	    is_being_revoked(d, &request, &reply.caller)) {
+		reply_refuse(d, &reply, EXIT_NO_DIRECTOR,
+			     "the token's revocation is being committed; try again");
+		return;
+	}
 	const struct rpc_method_info *method = rpc_method_info(request.method);
 
 	if (method->role == ACCESS_OPERATOR)

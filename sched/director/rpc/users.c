@@ -3,10 +3,13 @@
 
 #include "core/base/text.h"
 #include "sched/api/access.h"
+#include "sched/auth/sponsors.h"
 #include "sched/director/control/access/access_records.h"
 #include "sched/director/control/access/accounts.h"
+#include "sched/director/control/access/user_removal.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/role/failover.h"
+#include "sched/director/control/role/schema_upgrade.h"
 #include "sched/director/control/txn.h"
 #include "sched/director/rpc/handlers.h"
 
@@ -191,10 +194,7 @@ static void remove_user(struct change *c)
 		refuse_missing(c, "user");
 		return;
 	}
-	access_records_delete(c->d, state_key_named(STATE_USER, c->args.name));
-	access_records_delete_tokens(c->d, c->args.name);
-	accounts_retire_login(c->d, c->args.name);
-	finish_audited(c, "user remove");
+	user_removal_stage(c->d, c->args.name, c->args.heir, c->reply);
 }
 
 /* --- Tokens and sessions --- */
@@ -228,6 +228,9 @@ static void store_token(const struct change *c, uint64_t ttl_s)
 	else
 		memcpy(token.creator, principal_text(caller->uid, caller->name).s,
 		       sizeof(token.creator));
+	if (!token_record_is_session(&token) && schema_upgrade_reached(c->d, SCHEMA_TOKEN_SPONSORS))
+		memcpy(token.sponsor, sponsor_for(access_records_view(c->d), caller).s,
+		       sizeof(token.sponsor));
 	access_records_put_token(c->d, &c->args.token, &token);
 }
 
@@ -292,7 +295,7 @@ static void log_out(struct change *c)
 
 /* --- Requests --- */
 
-enum { TAKES_NAME = 1, TAKES_ROLE = 2, TAKES_PASSWORD = 4, TAKES_TTL = 8 };
+enum { TAKES_NAME = 1, TAKES_ROLE = 2, TAKES_PASSWORD = 4, TAKES_TTL = 8, TAKES_HEIR = 16 };
 
 static const struct {
 	void (*run)(struct change *c);
@@ -302,6 +305,7 @@ static const struct {
 	[RPC_USER_PASSWORD] = {set_password, TAKES_NAME | TAKES_PASSWORD},
 	[RPC_USER_ROLE] = {set_role, TAKES_NAME | TAKES_ROLE},
 	[RPC_USER_REMOVE] = {remove_user, TAKES_NAME},
+	[RPC_USER_HAND_OVER] = {remove_user, TAKES_NAME | TAKES_HEIR},
 	[RPC_TOKEN_CREATE] = {create_token, TAKES_NAME | TAKES_ROLE | TAKES_TTL},
 	[RPC_TOKEN_REVOKE] = {revoke_token, TAKES_NAME},
 	[RPC_LOGIN_FINISH] = {log_in, TAKES_NAME | TAKES_PASSWORD},
@@ -325,6 +329,10 @@ static const char *read_arguments(struct bytes body, uint32_t takes, struct acce
 		args->ttl_s = 0;
 	else if (args->ttl_s > TOKEN_TTL_MAX_S)
 		return "the ttl is longer than 3650 days; omit it for a token that never expires";
+	if (!(takes & TAKES_HEIR))
+		args->heir[0] = '\0';
+	else if (!args->heir[0])
+		return "cannot hand over to an empty name";
 	if ((takes & TAKES_PASSWORD) && !password_hash_is_valid(args->password_hash))
 		return "unsupported password hash; the client may run another version";
 	return NULL;

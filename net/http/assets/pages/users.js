@@ -1,14 +1,15 @@
 // The users who sign in with a password.
-import { adminPage, deleteButton, linkButton, loginNameField, roleField } from '../components/admin.js';
+import { adminPage, linkButton, loginNameField, roleField } from '../components/admin.js';
 import { button } from '../components/button.js';
 import { confirmAction } from '../components/dialog.js';
 import { filterBar, search, textFilter } from '../components/filters.js';
 import { field, input } from '../components/form.js';
 import { card, emptyState, loaded } from '../components/layout.js';
+import { snippet } from '../components/snippet.js';
 import { relativeTime } from '../components/status.js';
 import { paged, table } from '../components/table.js';
 import { toast } from '../components/toast.js';
-import { send } from '../lib/api.js';
+import { apiUrl, send, sendTo } from '../lib/api.js';
 import * as cluster from '../lib/cluster.js';
 import { h } from '../lib/dom.js';
 import { FieldError } from '../lib/fields.js';
@@ -44,6 +45,34 @@ function addUser() {
   });
 }
 
+/** @type {(name: string, removal: {items: {message: string}[], warning?: string}) => void} */
+function showRemoval(name, { items, warning }) {
+  confirmAction({
+    title: `Removed user ${name}`,
+    text: warning ? `Warning: ${warning}.` : 'This is what became of the things that they made.',
+    fields: items.length > 0 && snippet(items.map(({ message }) => message).join('\n')),
+    label: 'Done',
+    cancel: false,
+    submit() {},
+  });
+}
+
+/** @type {(name: string, signOut: string) => void} */
+function removeUser(name, signOut) {
+  confirmAction({
+    title: `Remove user ${name}?`,
+    text: `${signOut} Their tokens and invites are revoked, and their calendar entries paused. Jobs and services remain.`,
+    fields: field('Hand over to', input('heir', { maxlength: 72 }),
+      'Optional: a user, token or Unix account under which these stay active'),
+    label: 'Remove user',
+    danger: true,
+    async submit({ heir }) {
+      const query = heir.trim() ? { hand_over_to: heir.trim() } : {};
+      showRemoval(name, await sendTo('DELETE', apiUrl(['users', name], query)));
+    },
+  });
+}
+
 /** @param {User} user */
 function actions(user) {
   const { name } = user;
@@ -66,12 +95,11 @@ function actions(user) {
       toast('ok', `Set the password of ${name}`);
     },
   });
-  const text = `${signOut} Jobs, services, calendar entries and tokens that ${name} created remain.`;
   return [
     button('Role', setRole, { label: `Role of ${name}` }),
     button('Password', setPassword, { label: `Password of ${name}` }),
     linkButton(user),
-    deleteButton({ verb: 'Remove', noun: 'user', name, text, path: ['users', name] }),
+    button('Remove', () => removeUser(name, signOut), { label: `Remove ${name}`, kind: 'danger' }),
   ];
 }
 
