@@ -8,6 +8,7 @@
 #include <limits.h>
 #include <sodium.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
@@ -107,7 +108,6 @@ static int read_key(const char *path, struct invite *out)
 {
 	struct buffer text = BUFFER_INIT(KEY_FILE_MAX);
 	const bool is_stdin = strcmp(path, "-") == 0;
-	struct stat info;
 
 	if (text_has_prefix(path, "wi1-") && !file_exists(path))
 		return fail(EXIT_USAGE,
@@ -120,10 +120,33 @@ static int read_key(const char *path, struct invite *out)
 			     : parse_key(path, &text, out);
 
 	credentials_buffer_fini(&text);
-	if (code == EXIT_OK && !is_stdin && stat(path, &info) == 0 && S_ISREG(info.st_mode) &&
-	    (info.st_mode & (S_IROTH | S_IWOTH)))
-		fail(0, "warning: all users can read or change the key; run: chmod 600 %s", path);
 	return code;
+}
+
+/* The mode says nothing of a pipe or of a file without a name. Nor does it on a read-only mount, which
+ * is how containers and systemd hand over a secret. Another owner may share the key through a group. */
+static int refuse_exposed_key(const char *path)
+{
+	char resolved[PATH_MAX]; /* for the advice, which cannot use /dev/fd */
+	struct statvfs fs;
+	struct stat info;
+
+	if (strcmp(path, "-") == 0 || !realpath(path, resolved) || stat(resolved, &info) != 0 ||
+	    !S_ISREG(info.st_mode) || (statvfs(resolved, &fs) == 0 && (fs.f_flag & ST_RDONLY)))
+		return EXIT_OK;
+	const bool is_own = info.st_uid == geteuid();
+	const mode_t exposed = info.st_mode & (is_own ? 0066 : 0006);
+	const char *access = exposed & 0044 ? "read" : "change";
+	const struct shell_word file = shell_word(resolved);
+
+	if (!exposed)
+		return EXIT_OK;
+	if (is_own || geteuid() == 0)
+		return fail(EXIT_CONFIG, "--key-file %s: other users can %s it; run: chmod 600 %s",
+			    path, access, file.s);
+	return fail(EXIT_CONFIG,
+		    "--key-file %s: other users can %s it; run: sudo chown %u %s && chmod 600 %s",
+		    path, access, geteuid(), file.s, file.s);
 }
 
 /* --- the data directory --- */
@@ -463,6 +486,8 @@ static int prepare(struct setup *setup, const struct command_context *ctx)
 					"cannot have --role worker; leave one of them out");
 	if (code == EXIT_OK && key_file)
 		code = read_key(key_file, &setup->key);
+	if (code == EXIT_OK && key_file)
+		code = refuse_exposed_key(key_file);
 	if (code == EXIT_OK)
 		code = choose_directory(setup, ctx->config);
 	if (code != EXIT_OK)
