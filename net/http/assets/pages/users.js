@@ -61,7 +61,7 @@ function showRemoval(name, { items, warning }) {
 function removeUser(name, signOut) {
   confirmAction({
     title: `Remove user ${name}?`,
-    text: `${signOut} Their tokens and invites are revoked, and their calendar entries paused. Jobs and services remain.`,
+    text: `${signOut} Their tokens and invites are revoked, and their calendar entries paused. Running jobs remain.`,
     fields: field('Hand over to', input('heir', { maxlength: 72 }),
       'Optional: a user, token or Unix account under which these stay active'),
     label: 'Remove user',
