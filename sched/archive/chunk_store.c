@@ -11,7 +11,9 @@
 #include "core/base/must.h"
 #include "sched/archive/chunker.h"
 #include "sched/archive/file_digest.h"
+#include "sched/archive/left_out.h"
 #include "sched/archive/manifest.h"
+#include "sched/os/credential_files.h"
 #include "sched/proto/files/blob_parts.h"
 #include "sched/report/report.h"
 
@@ -114,7 +116,8 @@ void chunk_store_init(struct chunk_store *s, struct upload_index *previous, uint
 	const struct upload_index *index = &s->index;
 	bool is_reusable[BLOB_PARTS_MAX];
 
-	*s = (struct chunk_store){.index = *previous, .changes = changes};
+	*s = (struct chunk_store){
+		.index = *previous, .changes = changes, .has_previous = previous->pack_count > 0};
 	*previous = (struct upload_index){0};
 	id_map_init(&s->files_by_inode, KEYS_MAX);
 	id_map_init(&s->chunks_by_digest, KEYS_MAX);
@@ -182,6 +185,7 @@ uint32_t chunk_store_add_bytes(struct chunk_store *s, struct bytes content)
 struct file_reader {
 	crypto_generichash_state hash; /* of the content, if `hashes_content` */
 	bool hashes_content;
+	bool is_named, is_credential;
 	const char *path;
 	int fd;
 	uint64_t size;
@@ -260,6 +264,8 @@ static bool add_hashed(struct chunk_store *s, struct file_reader *r, struct id *
 	return true;
 }
 
+static_assert(CREDENTIAL_SIZE_MAX <= CHUNK_MAX, "only files of one chunk are examined");
+
 static bool is_one_chunk(const struct file_reader *r)
 {
 	return r->size > 0 && r->size <= CHUNK_MAX;
@@ -272,7 +278,12 @@ static bool add_dense(struct chunk_store *s, struct file_reader *r, struct id *d
 	if (is_one_chunk(r)) {
 		if (!read_exactly(r, r->block, (size_t)r->size, 0))
 			return false;
-		add_chunk(s, bytes_of(r->block, (size_t)r->size), 0, false);
+		const struct bytes content = bytes_of(r->block, (size_t)r->size);
+
+		r->is_credential = credential_content_matches(content);
+		if (r->is_credential && !r->is_named)
+			return true;
+		add_chunk(s, content, 0, false);
 	} else if (!add_data(s, r, 0, r->size)) {
 		return false;
 	}
@@ -306,13 +317,14 @@ static bool read_file(struct chunk_store *s, struct file_reader *r,
 	/* As in /proc. Only empty files are tried, which saves a call for each of the others. */
 	if (now.size == 0 && pread(r->fd, r->block, 1, 0) > 0)
 		return report("%s has content, but its size is 0; upload a copy of it", r->path);
-	if (shows_changes && memcmp(&now, listed, sizeof(now)) == 0)
+	if (shows_changes && !r->is_credential && memcmp(&now, listed, sizeof(now)) == 0)
 		file->version = now;
 	return true;
 }
 
 bool chunk_store_add_file(struct chunk_store *s, const char *path,
-			  const struct file_version *version, bool lacks_blocks, uint32_t *number)
+			  const struct file_version *version, bool lacks_blocks, bool is_named,
+			  uint32_t *number)
 {
 	static uint8_t block[READ_BYTES];
 	struct indexed_file file = {.first_chunk = s->index.chunk_count};
@@ -324,6 +336,7 @@ bool chunk_store_add_file(struct chunk_store *s, const char *path,
 	struct file_reader r = {.path = path,
 				.fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC),
 				.size = version->size,
+				.is_named = is_named,
 				.block = block};
 
 	if (r.fd < 0)
@@ -333,6 +346,11 @@ bool chunk_store_add_file(struct chunk_store *s, const char *path,
 	close(r.fd);
 	if (!ok)
 		return false;
+	if (r.is_credential && !is_named) {
+		left_out_add(path);
+		*number = FILE_LEFT_OUT;
+		return true;
+	}
 	file.chunk_count = s->index.chunk_count - file.first_chunk;
 	*number = upload_index_add_file(&s->index, &file);
 	return true;
@@ -375,7 +393,7 @@ void chunk_store_select(const struct chunk_store *s, const uint32_t *numbers, si
 {
 	struct id_map packs, counted;
 
-	*out = (struct upload_index){0};
+	*out = (struct upload_index){.left_out = left_out_digest()};
 	id_map_init(&packs, KEYS_MAX);
 	id_map_init(&counted, KEYS_MAX);
 	for (size_t i = 0; i < count; i++) {
@@ -395,6 +413,17 @@ void chunk_store_select(const struct chunk_store *s, const uint32_t *numbers, si
 	}
 	id_map_fini(&packs);
 	id_map_fini(&counted);
+}
+
+bool chunk_store_may_leak(const struct chunk_store *s, const struct upload_index *selected)
+{
+	if (!s->has_previous || id_is_none(selected->left_out) ||
+	    id_equal(selected->left_out, s->index.left_out))
+		return false;
+	for (uint32_t i = 0; i < selected->pack_count; i++)
+		if (selected->packs[i].live_size < selected->packs[i].raw_size)
+			return true;
+	return false;
 }
 
 void chunk_store_fini(struct chunk_store *s)

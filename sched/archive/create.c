@@ -13,12 +13,15 @@
 #include <unistd.h>
 
 #include "core/os/fd.h"
+#include "sched/archive/digest.h"
 #include "sched/archive/entry_writer.h"
 #include "sched/archive/ignore.h"
+#include "sched/archive/left_out.h"
 #include "sched/archive/link_target.h"
 #include "sched/archive/results_writer.h"
 #include "sched/archive/tar_writer.h"
 #include "sched/archive/upload_check.h"
+#include "sched/os/credential_files.h"
 #include "sched/proto/files/job_inputs.h"
 #include "sched/proto/files/path_pattern.h"
 #include "sched/proto/results/gaps_note.h"
@@ -50,6 +53,7 @@ struct creator {
 	upload_visitor *visitor;
 	void *context;
 	struct ignore_rules ignored;
+	struct id_map named; /* digest_name() of the names of an upload's paths */
 };
 
 /* Returns whether to continue. A mere listing reports nothing. */
@@ -69,6 +73,25 @@ static bool is_ignored(const struct creator *c, const FTSENT *file, const char *
 {
 	return strcmp(name, UNPACK_MARKER) == 0 ||
 	       (file->fts_level > 0 && ignore_rules_match(&c->ignored, name, is_directory(file)));
+}
+
+/* A credential that is named too comes with the walk of its own path. */
+static bool leaves_out_credential(const struct creator *c, const FTSENT *file, const char *name)
+{
+	const char *path = file->fts_path;
+
+	if (!c->out.leaves_out_credentials || file->fts_level == 0 ||
+	    (file->fts_info != FTS_F && file->fts_info != FTS_D))
+		return false;
+	const bool is_named =
+		c->named.count > 0 &&
+		id_map_find(&c->named, digest_name(name, strlen(name))) != ID_MAP_NONE;
+
+	if (!credential_path_matches(path, file->fts_statp->st_mode))
+		return is_named && credential_file_matches(path);
+	if (!is_named)
+		left_out_add(path);
+	return true;
 }
 
 /* How much of `path` is left out of the names in the archive. A path outside the current directory
@@ -179,7 +202,8 @@ static bool visit(struct creator *c, const FTSENT *file, const char *name)
 			   is_unreadable(file) || kind == FTS_DC ||
 					   (kind == FTS_DEFAULT && file->fts_level == 0)
 				   ? NULL
-				   : file->fts_statp);
+				   : file->fts_statp,
+			   file->fts_level == 0);
 	/* Packing reports the other kinds. */
 	return (kind != FTS_D && kind != FTS_F && kind != FTS_SL && kind != FTS_SLNONE) ||
 	       upload_check_add(c->check, file->fts_path, name, file->fts_statp);
@@ -326,7 +350,7 @@ static bool add_tree(struct creator *c, char *path)
 		const char *name = skip_dot_slash(file->fts_path + hidden);
 
 		ignore_rules_drop(&c->ignored, file->fts_level);
-		if (is_ignored(c, file, name))
+		if (is_ignored(c, file, name) || leaves_out_credential(c, file, name))
 			fts_set(walk, file, FTS_SKIP);
 		else if (may_copy_target(c, file, name))
 			ok = visit_link(c, file, name, c->link_copies == COPY_LINKED_TREES);
@@ -371,15 +395,32 @@ static bool load_parent_rules(struct creator *c, const char *path)
 	return ok;
 }
 
+static void add_named(struct creator *c, const char *path)
+{
+	const char *name = skip_dot_slash(path + hidden_prefix_len(path));
+	size_t len = strlen(name);
+
+	while (len > 0 && name[len - 1] == '/')
+		len--;
+	if (len > 0)
+		(void)!id_map_add(&c->named, digest_name(name, len), 0);
+}
+
 static bool add_upload(struct creator *c, char *const *paths)
 {
 	bool ok = ignore_rules_load(&c->ignored, ".", 0, PARENT_LEVEL - 1);
 
+	c->out.leaves_out_credentials = true;
+	id_map_init(&c->named, FILE_NAMES_MAX);
+	/* One path cannot lie below itself. */
+	for (size_t i = 0; paths[i] && paths[1]; i++)
+		add_named(c, paths[i]);
 	for (; ok && *paths; paths++) {
 		ok = load_parent_rules(c, *paths) && add_tree(c, *paths);
 		ignore_rules_drop(&c->ignored, PARENT_LEVEL);
 	}
 	ignore_rules_fini(&c->ignored);
+	id_map_fini(&c->named);
 	return ok;
 }
 
@@ -405,6 +446,8 @@ bool create_upload(int fd, char *const *paths)
 	creator_init(&c, (struct tar_writer){.write = write_stream, .context = stream});
 	const bool ok = creator_finish(&c, add_upload(&c, paths));
 
+	if (ok)
+		left_out_report();
 	return fclose(stream) == 0 ? ok : ok && report_write_error();
 }
 

@@ -14,12 +14,15 @@
 /* In a workdir that steps share: empty while the upload is being unpacked. Never archived. */
 #define UNPACK_MARKER ".witan-upload"
 
-/* Archive the NULL-terminated `paths`, except what .witanignore lists. Closes `fd`. */
+/* Archive the NULL-terminated `paths`, except what .witanignore lists, and the credentials below them,
+ * which go to left_out.h. Closes `fd`. */
 bool create_upload(int fd, char *const *paths);
-/* `st` is NULL for an entry that would make create_upload() fail. */
+/* `st` is NULL for an entry that would make create_upload() fail. An entry `is_named` if it is one of
+ * the paths. */
 typedef void upload_visitor(void *context, const char *path, const char *name,
-			    const struct stat *st);
-/* Walk the same files without reading them, and pass each to `check` and `visitor`. */
+			    const struct stat *st, bool is_named);
+/* Walk the same files without reading them, and pass each to `check` and `visitor`. So they include the
+ * credentials that only their content gives away, which whoever reads them must leave out. */
 bool check_upload(char *const *paths, struct upload_check *check, upload_visitor *visitor,
 		  void *context);
 

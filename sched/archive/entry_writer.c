@@ -10,7 +10,9 @@
 
 #include "core/base/minmax.h"
 #include "core/os/fd.h"
+#include "sched/archive/left_out.h"
 #include "sched/archive/link_target.h"
+#include "sched/os/credential_files.h"
 #include "sched/report/report.h"
 
 #define READ_BYTES (256 << 10)
@@ -95,8 +97,11 @@ static bool write_range(struct entry_writer *w, int fd, const char *path, struct
 	return true;
 }
 
-static bool write_content(struct entry_writer *w, int fd, const char *path)
+/* `known` is the start of the content, if that has been read. */
+static bool write_content(struct entry_writer *w, int fd, const char *path, struct bytes known)
 {
+	if (w->ranges.count == 0 && known.len > 0 && known.len == w->entry.size)
+		return tar_writer_write(&w->archive, known);
 	if (w->ranges.count == 0)
 		tar_ranges_add(&w->ranges, 0, w->entry.size);
 	for (size_t i = 0; i < w->ranges.count; i++) {
@@ -122,6 +127,20 @@ static bool has_false_size(int fd, const struct stat *listed)
 	return fstat(fd, &now) == 0 && now.st_size == listed->st_size;
 }
 
+/* Empty unless the file must be left out if it is a credential. Valid until the next call. */
+static struct bytes read_possible_credential(const struct entry_writer *w, const FTSENT *file,
+					     int fd)
+{
+	static uint8_t content[CREDENTIAL_SIZE_MAX];
+	const off_t size = file->fts_statp->st_size;
+
+	if (!w->leaves_out_credentials || file->fts_level == 0 || size > CREDENTIAL_SIZE_MAX)
+		return BYTES("");
+	const ssize_t len = pread(fd, content, (size_t)size, 0);
+
+	return bytes_of(content, len > 0 ? (size_t)len : 0);
+}
+
 static bool add_content(struct entry_writer *w, const FTSENT *file, const char *name, int fd)
 {
 	if (has_false_size(fd, file->fts_statp)) {
@@ -130,9 +149,15 @@ static bool add_content(struct entry_writer *w, const FTSENT *file, const char *
 		w->incomplete = true;
 		return w->tolerate_changes;
 	}
+	const struct bytes known = read_possible_credential(w, file, fd);
+
+	if (credential_content_matches(known)) {
+		left_out_add(file->fts_path);
+		return true;
+	}
 	describe(w, TAR_FILE, name, file->fts_statp);
 	describe_holes(w, fd, file->fts_statp);
-	bool ok = write_header(w) && write_content(w, fd, file->fts_path);
+	bool ok = write_header(w) && write_content(w, fd, file->fts_path, known);
 	struct stat now;
 
 	if (ok && fstat(fd, &now) == 0 &&

@@ -14,6 +14,7 @@ struct entry_writer {
 	struct tar_writer archive;
 	/* Files may vanish or shrink, because a parallel step is still running. */
 	bool tolerate_changes;
+	bool leaves_out_credentials;           /* by their content, below the paths of an upload */
 	bool is_confined;                      /* see struct result_sources */
 	const struct uploaded_files *uploaded; /* NULL for an upload */
 	const struct name_set *dropped;        /* earlier attempts' files that are displaced */

@@ -16,7 +16,8 @@ struct fingerprint {
 };
 
 /* Directories are left out, because that of the results may be among them. */
-static void add_entry(void *context, const char *path, const char *name, const struct stat *st)
+static void add_entry(void *context, const char *path, const char *name, const struct stat *st,
+		      bool)
 {
 	struct fingerprint *fingerprint = context;
 	const struct stat *table = &fingerprint->table;

@@ -6,6 +6,7 @@
 
 #include "core/base/grow.h"
 #include "sched/archive/create.h"
+#include "sched/archive/left_out.h"
 #include "sched/archive/manifest.h"
 #include "sched/archive/upload_listing.h"
 
@@ -29,7 +30,8 @@ static enum store_outcome store_entries(struct upload_listing *listing, struct c
 			continue;
 		if (!listed_entry_store(entry, store))
 			return UPLOAD_FAILED;
-		numbers[(*count)++] = entry->number;
+		if (entry->number != FILE_LEFT_OUT)
+			numbers[(*count)++] = entry->number;
 	}
 	pack_writer_flush(&store->writer);
 	enum store_outcome outcome =
@@ -61,8 +63,10 @@ static enum store_outcome store_upload(struct upload_listing *listing,
 
 	if (outcome == UPLOAD_STORED) {
 		chunk_store_select(&store, numbers, count, index);
-		outcome =
-			upload_root_encode(index, buffer_bytes(&extents), options->size_max, &root);
+		outcome = chunk_store_may_leak(&store, index)
+				  ? UPLOAD_NEEDS_NEW_PACKS
+				  : upload_root_encode(index, buffer_bytes(&extents),
+						       options->size_max, &root);
 	}
 	if (outcome == UPLOAD_STORED)
 		cli_send(PREPARE_ROOT, buffer_bytes(&root));
@@ -88,15 +92,17 @@ static bool send_listed(struct upload_listing *listing, char *const *paths,
 	enum store_outcome outcome = store_upload(listing, options, &index);
 
 	/* New packs hold nothing that is unused. */
-	if (outcome == UPLOAD_TOO_LARGE && had_cache)
+	if (outcome == UPLOAD_NEEDS_NEW_PACKS || (outcome == UPLOAD_TOO_LARGE && had_cache))
 		outcome = store_upload(listing, options, &index);
 	if (outcome == UPLOAD_TOO_LARGE)
 		cli_send(PREPARE_ARCHIVE, BYTES(""));
 	if (outcome == UPLOAD_STORED)
 		upload_index_save(&index, cache);
 	/* In a retry too, because an earlier try has rarely come this far. */
-	if (outcome == UPLOAD_STORED)
+	if (outcome == UPLOAD_STORED) {
 		upload_listing_report_special(listing);
+		left_out_report();
+	}
 	upload_index_fini(&index);
 	return outcome != UPLOAD_FAILED;
 }

@@ -9,6 +9,7 @@
 #include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "core/base/text.h"
+#include "sched/archive/left_out.h"
 #include "sched/archive/manifest.h"
 #include "sched/archive/row_listing.h"
 #include "sched/proto/files/part_selection.h"
@@ -54,6 +55,7 @@ static bool store_group(struct row_upload *u, struct entry_group group, struct i
 		if (!S_ISREG(entry->mode))
 			continue;
 		if (first != ID_MAP_NONE &&
+		    entry->is_named == u->listing->all.entries[first].is_named &&
 		    is_same_file(&entry->version, &u->listing->all.entries[first].version)) {
 			entry->number = u->listing->all.entries[first].number;
 			continue;
@@ -61,7 +63,8 @@ static bool store_group(struct row_upload *u, struct entry_group group, struct i
 		if (!listed_entry_store(entry, &u->store))
 			return false;
 		(void)!id_map_add(stored, key, (uint32_t)(entry - u->listing->all.entries));
-		u->numbers[u->count++] = entry->number;
+		if (entry->number != FILE_LEFT_OUT)
+			u->numbers[u->count++] = entry->number;
 	}
 	return true;
 }
@@ -162,7 +165,7 @@ static enum err select_group(const struct row_upload *u, uint32_t number, struct
 
 	mark_parts(u, u->manifests[number], is_used);
 	for (uint32_t i = 0; i < group.count; i++)
-		if (S_ISREG(group.entries[i].mode))
+		if (S_ISREG(group.entries[i].mode) && group.entries[i].number != FILE_LEFT_OUT)
 			mark_parts(u, group.entries[i].number, is_used);
 	return err == OK
 		       ? part_selection_encode(is_used, u->parts.count, buffer_bytes(&extents), out)
@@ -234,7 +237,9 @@ static enum store_outcome store_upload(const struct row_listing *listing, uint64
 
 	if (outcome == UPLOAD_STORED) {
 		chunk_store_select(&u.store, u.numbers, u.count, index);
-		outcome = upload_root_encode(index, BYTES(""), size_max, &root);
+		outcome = chunk_store_may_leak(&u.store, index)
+				  ? UPLOAD_NEEDS_NEW_PACKS
+				  : upload_root_encode(index, BYTES(""), size_max, &root);
 	}
 	if (outcome == UPLOAD_STORED)
 		outcome = send_selections(&u, buffer_bytes(&root));
@@ -269,7 +274,7 @@ static bool send_listed(const struct row_listing *listing, char *const *shared,
 	const bool had_cache = index.pack_count > 0;
 	enum store_outcome outcome = store_upload(listing, options->size_max, &index);
 
-	if (outcome == UPLOAD_TOO_LARGE && had_cache)
+	if (outcome == UPLOAD_NEEDS_NEW_PACKS || (outcome == UPLOAD_TOO_LARGE && had_cache))
 		outcome = store_upload(listing, options->size_max, &index);
 	if (outcome == UPLOAD_TOO_LARGE)
 		report("cannot upload: the files of all rows are too many or too large for one "
@@ -278,6 +283,7 @@ static bool send_listed(const struct row_listing *listing, char *const *shared,
 	if (outcome == UPLOAD_STORED) {
 		upload_index_save(&index, cache);
 		upload_listing_report_special(&listing->all);
+		left_out_report();
 	}
 	upload_index_fini(&index);
 	return outcome == UPLOAD_STORED;

@@ -16,6 +16,7 @@
 #include "sched/archive/digest.h"
 #include "sched/archive/manifest.h"
 #include "sched/archive/row_list.h"
+#include "sched/os/credential_files.h"
 
 /* An upload reads a file again unless its status is sure to show every change, but only for the rows
  * that run. Here that would be all rows, as on NFS. So above this size the status is trusted, as in git,
@@ -67,7 +68,7 @@ static void exit_if_cli_has_gone(void)
 }
 
 /* Returns id_none if it cannot be read. */
-static struct id read_digest(int fd)
+static struct id read_digest(int fd, uint64_t size, bool *is_credential)
 {
 	static uint8_t block[256 << 10];
 	crypto_generichash_state hash;
@@ -77,6 +78,8 @@ static struct id read_digest(int fd)
 	crypto_generichash_init(&hash, NULL, 0, sizeof(digest.b));
 	while ((len = read(fd, block, sizeof(block))) > 0) {
 		exit_if_cli_has_gone();
+		if ((uint64_t)len == size)
+			*is_credential = credential_content_matches(bytes_of(block, (size_t)len));
 		crypto_generichash_update(&hash, block, (size_t)len);
 	}
 	crypto_generichash_final(&hash, digest.b, sizeof(digest.b));
@@ -112,7 +115,8 @@ static bool is_still_current(const char *path, const struct file_version *versio
 	return fd >= 0 && has_version(fd, version);
 }
 
-static struct id read_file(struct walk *walk, const char *path, const struct file_version *version)
+static struct id read_file(struct walk *walk, const char *path, const struct file_version *version,
+			   bool *is_credential)
 {
 	AUTO_FD fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
 
@@ -120,17 +124,20 @@ static struct id read_file(struct walk *walk, const char *path, const struct fil
 		return id_none;
 	const bool is_covered =
 		is_trusted(walk, version) || change_detection_covers(&walk->changes, fd, version);
-	const struct indexed_file file = {.version = *version, .digest = read_digest(fd)};
+	const struct indexed_file file = {.version = *version,
+					  .digest = read_digest(fd, version->size, is_credential)};
 
-	if (is_covered && !id_is_none(file.digest) && has_version(fd, version)) {
+	if (is_covered && !*is_credential && !id_is_none(file.digest) && has_version(fd, version)) {
 		upload_index_add_file(&walk->next_cache, &file);
 		walk->is_cache_outdated = true;
 	}
 	return file.digest;
 }
 
-/* Several rows may have the same file, which is read once. */
-static struct id digest_file(struct walk *walk, const char *path, const struct stat *st)
+/* Several rows may have the same file, which is read once. A credential is never remembered, so
+ * `is_credential` is set each time. */
+static struct id digest_file(struct walk *walk, const char *path, const struct stat *st,
+			     bool *is_credential)
 {
 	struct indexed_file file = {.version = file_version_of(st)};
 	const struct indexed_file *seen = find_file(&walk->seen, &file.version);
@@ -142,9 +149,9 @@ static struct id digest_file(struct walk *walk, const char *path, const struct s
 		cached = NULL;
 	if (cached)
 		upload_index_add_file(&walk->next_cache, cached);
-	file.digest = cached ? cached->digest : read_file(walk, path, &file.version);
-	if (id_map_add(&walk->seen.by_key, file_version_key(&file.version),
-		       walk->seen.index.file_count) == OK)
+	file.digest = cached ? cached->digest : read_file(walk, path, &file.version, is_credential);
+	if (!*is_credential && id_map_add(&walk->seen.by_key, file_version_key(&file.version),
+					  walk->seen.index.file_count) == OK)
 		upload_index_add_file(&walk->seen.index, &file);
 	return file.digest;
 }
@@ -165,9 +172,11 @@ static bool names_table(const struct walk *walk, char *const *paths)
 }
 
 /* Directories are left out, because that of the results may be among them. */
-static void add_entry(void *context, const char *path, const char *name, const struct stat *st)
+static void add_entry(void *context, const char *path, const char *name, const struct stat *st,
+		      bool is_named)
 {
 	struct walk *walk = context;
+	bool is_credential = false;
 
 	if (!st) {
 		walk->has_unreadable = true;
@@ -176,10 +185,12 @@ static void add_entry(void *context, const char *path, const char *name, const s
 	if ((is_table(walk, st) && !walk->is_table_named) ||
 	    (!S_ISREG(st->st_mode) && !S_ISLNK(st->st_mode)))
 		return;
-	const struct id digest =
-		S_ISREG(st->st_mode) ? digest_file(walk, path, st) : digest_path(path);
+	const struct id digest = S_ISREG(st->st_mode) ? digest_file(walk, path, st, &is_credential)
+						      : digest_path(path);
 	const uint8_t is_executable = (st->st_mode & S_IXUSR) != 0;
 
+	if (is_credential && !is_named)
+		return;
 	walk->has_unreadable = walk->has_unreadable || id_is_none(digest);
 	crypto_generichash_update(&walk->hash, (const uint8_t *)name, strlen(name) + 1);
 	crypto_generichash_update(&walk->hash, &is_executable, sizeof(is_executable));

@@ -29,7 +29,7 @@ static bool is_same_entry(const struct listed_entry *a, const struct listed_entr
 /* Returns false if the last entry's name is taken. */
 static bool claim_name(struct walk *walk)
 {
-	const struct upload_listing *all = &walk->listing->all;
+	struct upload_listing *all = &walk->listing->all;
 	const struct listed_entry *entry = &all->entries[all->count - 1];
 	const struct id key = digest_name(entry->name, strlen(entry->name));
 	struct id_map *names =
@@ -40,8 +40,10 @@ static bool claim_name(struct walk *walk)
 		other = id_map_find(&walk->own_names, key);
 	if (other == ID_MAP_NONE)
 		return id_map_add(names, key, all->count - 1) == OK;
-	if (is_same_entry(entry, &all->entries[other]))
+	if (is_same_entry(entry, &all->entries[other])) {
+		all->entries[other].is_named |= entry->is_named;
 		return false;
+	}
 	walk->has_failed = true;
 	if (S_ISLNK(all->entries[other].mode))
 		return report("cannot upload %s both as a link and as the file that it leads to; "
@@ -61,7 +63,8 @@ static void report_unusable(const char *path)
 		       path);
 }
 
-static void add_entry(void *context, const char *path, const char *name, const struct stat *st)
+static void add_entry(void *context, const char *path, const char *name, const struct stat *st,
+		      bool is_named)
 {
 	struct walk *walk = context;
 	struct upload_listing *all = &walk->listing->all;
@@ -69,7 +72,7 @@ static void add_entry(void *context, const char *path, const char *name, const s
 
 	if (walk->has_failed)
 		return;
-	upload_listing_add(all, path, name, st);
+	upload_listing_add(all, path, name, st, is_named);
 	walk->has_failed = all->needs_archive;
 	if (!st)
 		report_unusable(path);

@@ -18,8 +18,9 @@
 #include "sched/archive/chunker.h"
 #include "sched/proto/files/blob_parts.h"
 
-/* Version 1 vouched for files that were mapped for writing, and had unchecked pack hashes. */
-#define CACHE_VERSION  0x77750002u
+/* Version 1 vouched for files that were mapped for writing, and had unchecked pack hashes.
+ * Version 2 vouched for credentials, and its packs may hold them. */
+#define CACHE_VERSION  0x77750003u
 #define CACHE_SIZE_MAX (1u << 30)
 #define CHECKSUM_SIZE  16u
 /* Schedulers keep unused packs for a day, unless a service needs them. */
@@ -27,6 +28,7 @@
 
 struct cache_header {
 	uint32_t version, pack_count, chunk_count, file_count;
+	struct id left_out;
 };
 
 uint32_t upload_index_add_pack(struct upload_index *index, const struct indexed_pack *pack)
@@ -129,6 +131,7 @@ void upload_index_decode(struct upload_index *index, struct bytes content)
 	index->pack_count = index->pack_capacity = header.pack_count;
 	index->chunk_count = index->chunk_capacity = header.chunk_count;
 	index->file_count = index->file_capacity = header.file_count;
+	index->left_out = header.left_out;
 	if (!is_consistent(index))
 		upload_index_fini(index);
 }
@@ -169,7 +172,7 @@ static void remove_expired(const char *path)
 static bool write_cache(int fd, const struct upload_index *index)
 {
 	const struct cache_header header = {CACHE_VERSION, index->pack_count, index->chunk_count,
-					    index->file_count};
+					    index->file_count, index->left_out};
 	uint8_t checksum[CHECKSUM_SIZE] = {0};
 	const struct bytes pieces[] = {
 		bytes_of(checksum, sizeof(checksum)), bytes_of(&header, sizeof(header)),

@@ -42,6 +42,7 @@ struct upload_index {
 	struct indexed_file *files;
 	uint32_t pack_count, chunk_count, file_count;
 	uint32_t pack_capacity, chunk_capacity, file_capacity;
+	struct id left_out; /* left_out_digest() of the upload */
 };
 
 uint32_t upload_index_add_pack(struct upload_index *index, const struct indexed_pack *pack);

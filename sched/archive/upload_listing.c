@@ -35,7 +35,8 @@ static bool is_special(mode_t mode)
 	return !S_ISREG(mode) && !S_ISDIR(mode) && !S_ISLNK(mode);
 }
 
-void upload_listing_add(void *context, const char *path, const char *name, const struct stat *st)
+void upload_listing_add(void *context, const char *path, const char *name, const struct stat *st,
+			bool is_named)
 {
 	struct upload_listing *listing = context;
 
@@ -50,6 +51,7 @@ void upload_listing_add(void *context, const char *path, const char *name, const
 				      .name = plain_name(name),
 				      .mode = st->st_mode,
 				      .lacks_blocks = st->st_blocks < st->st_size / S_BLKSIZE,
+				      .is_named = is_named,
 				      .version = file_version_of(st)};
 	listing->count++;
 	listing->size += S_ISREG(st->st_mode) ? (uint64_t)st->st_size : 0;
@@ -81,7 +83,7 @@ void upload_listing_fini(struct upload_listing *listing)
 bool listed_entry_store(struct listed_entry *entry, struct chunk_store *store)
 {
 	return chunk_store_add_file(store, entry->path, &entry->version, entry->lacks_blocks,
-				    &entry->number);
+				    entry->is_named, &entry->number);
 }
 
 enum store_outcome listed_entries_encode(const struct listed_entry *entries, uint32_t count,
@@ -100,6 +102,8 @@ enum store_outcome listed_entries_encode(const struct listed_entry *entries, uin
 			.mtime = {version->mtime_s > 0 ? (time_t)version->mtime_s : 0,
 				  (long)version->mtime_ns}};
 
+		if (listed->number == FILE_LEFT_OUT)
+			continue;
 		if (S_ISLNK(listed->mode)) {
 			const ssize_t len = readlink(listed->path, target, sizeof(target) - 1);
 

@@ -9,8 +9,9 @@ struct listed_entry {
 	char *name; /* without empty or `.` components */
 	mode_t mode;
 	bool lacks_blocks; /* for its size */
+	bool is_named;     /* as a path of the upload */
 	struct file_version version;
-	uint32_t number; /* of a file that is stored: in the index */
+	uint32_t number; /* of a file that is stored: in the index, or FILE_LEFT_OUT */
 };
 
 struct upload_listing {
@@ -21,10 +22,16 @@ struct upload_listing {
 	struct change_detection changes;
 };
 
-enum store_outcome { UPLOAD_STORED, UPLOAD_FAILED, UPLOAD_TOO_LARGE };
+enum store_outcome {
+	UPLOAD_STORED,
+	UPLOAD_FAILED,
+	UPLOAD_TOO_LARGE,
+	UPLOAD_NEEDS_NEW_PACKS, /* see chunk_store_may_leak() */
+};
 
 /* An upload_visitor (create.h). */
-void upload_listing_add(void *listing, const char *path, const char *name, const struct stat *st);
+void upload_listing_add(void *listing, const char *path, const char *name, const struct stat *st,
+			bool is_named);
 void upload_listing_remove_last(struct upload_listing *listing);
 /* Name the entries that no manifest can have. */
 void upload_listing_report_special(const struct upload_listing *listing);

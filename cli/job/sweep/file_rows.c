@@ -14,6 +14,7 @@
 #include "core/base/bytes_ops.h"
 #include "core/base/must.h"
 #include "core/base/text.h"
+#include "sched/os/credential_files.h"
 
 static const char *const column_names[] = {"path", "name", "stem"};
 
@@ -114,6 +115,66 @@ static int add_file(const char *path, bool is_uploaded, struct input_table *tabl
 	return EXIT_OK;
 }
 
+/* How many components at the end of each match the user has not spelt out. */
+static uint32_t count_unnamed_components(const char *pattern)
+{
+	uint32_t count = 1;
+	struct stat st;
+
+	if (stat(pattern, &st) == 0 && S_ISDIR(st.st_mode))
+		return 1;
+	const char *wildcard = strpbrk(pattern, "*?[{");
+
+	if (!wildcard)
+		return 0;
+	for (const char *c = wildcard; *c; c++)
+		count += *c == '/';
+	return count;
+}
+
+/* A row's own path counts as named in the upload, so the matches of a wildcard are examined here. */
+static bool is_unnamed_credential(const char *match, uint32_t unnamed_count)
+{
+	char path[PATH_MAX];
+
+	snprintf(path, sizeof(path), "%s", match);
+	for (uint32_t i = 0; i < unnamed_count; i++) {
+		char *slash = strrchr(path, '/');
+
+		if (credential_path_matches(path, i == 0 ? S_IFREG : S_IFDIR))
+			return true;
+		if (!slash)
+			break;
+		*slash = '\0';
+	}
+	return unnamed_count > 0 && credential_file_matches(match);
+}
+
+/* Moves the other matches to the front, in their order, and returns how many they are. */
+static size_t leave_out_credentials(const char *pattern, glob_t *found)
+{
+	const uint32_t unnamed_count = count_unnamed_components(pattern);
+	const char *first = NULL;
+	size_t kept = 0;
+
+	for (size_t i = 0; i < found->gl_pathc; i++) {
+		char *match = found->gl_pathv[i];
+
+		if (is_unnamed_credential(match, unnamed_count)) {
+			first = first ? first : match;
+			continue;
+		}
+		found->gl_pathv[i] = found->gl_pathv[kept];
+		found->gl_pathv[kept++] = match;
+	}
+	if (first)
+		fail(EXIT_OK,
+		     "warning: --each-file leaves out %zu credential(s), such as %s; to send one, "
+		     "give its path without a wildcard",
+		     found->gl_pathc - kept, first);
+	return kept;
+}
+
 int file_rows_read(const char *pattern, bool is_uploaded, struct input_table *table,
 		   char upload[PATH_MAX])
 {
@@ -132,7 +193,9 @@ int file_rows_read(const char *pattern, bool is_uploaded, struct input_table *ta
 	}
 	if (!expand(pattern, &found))
 		code = EXIT_USAGE;
-	for (size_t i = 0; i < found.gl_pathc && code == EXIT_OK; i++) {
+	const size_t count = is_uploaded ? leave_out_credentials(pattern, &found) : found.gl_pathc;
+
+	for (size_t i = 0; i < count && code == EXIT_OK; i++) {
 		if (file_is_regular(found.gl_pathv[i]))
 			code = add_file(found.gl_pathv[i], is_uploaded, table, upload);
 		else if (access(found.gl_pathv[i], F_OK) != 0)

@@ -18,6 +18,7 @@ from contextlib import contextmanager
 from pathlib import Path, PurePosixPath
 from typing import IO, Any, Callable, Iterable, Iterator, Protocol, TypeVar, Union
 
+from . import credentials
 from .errors import ApiError, UnavailableError, WitanError
 from .output import NO_WAIT
 from .transport import Interrupted, Transport, with_query
@@ -69,9 +70,35 @@ class Packer(tarfile.TarFile):
     def __init__(self, *arguments: Any, **options: Any) -> None:
         super().__init__(*arguments, **options)
         self.identities: dict[str, tuple[int, int] | None] = {}  # by name; None for a directory
+        self.named: set[str] = set()  # the names of the upload's paths
+        self.left_out: dict[str, str] = {}  # the paths of credentials, by name
+        self.root_path = self.root_name = self.root_source = ""
 
-    def gettarinfo(self, name: Any = None, arcname: str | None = None, fileobj: Any = None) -> tarfile.TarInfo:
+    def add_named(self, path: str, name: str) -> None:
+        self.root_path, self.root_name, self.root_source = path, name, os.path.realpath(path)
+        self.named.add(name)
+        self.left_out.pop(name, None)
+        self.add(self.root_source, name, filter=normalize_entry)
+
+    def leave_out(self, name: str) -> None:
+        name = os.path.normpath(name)
+        if name not in self.named:
+            self.identities.pop(name, None)
+            self.left_out[name] = os.path.normpath(os.path.join(self.root_path, os.path.relpath(name, self.root_name)))
+
+    def has_unnamed_credential(self, entry: tarfile.TarInfo, content: IO[bytes]) -> bool:
+        if entry.name == self.root_name or entry.size > credentials.SIZE_MAX:
+            return False
+        is_credential = credentials.content_matches(content.read(entry.size))
+        content.seek(0)
+        return is_credential
+
+    def gettarinfo(self, name: Any = None, arcname: str | None = None, fileobj: Any = None) -> Any:
+        """As for a socket, None makes add() skip the entry."""
         status = os.lstat(name)
+        if name != self.root_source and credentials.path_matches(name, status.st_mode):
+            self.leave_out(arcname or name)
+            return None
         identity = None if stat.S_ISDIR(status.st_mode) else (status.st_dev, status.st_ino)
         if self.identities.setdefault(os.path.normpath(arcname or name), identity) != identity:
             raise WitanError(f"cannot upload {name}: another file is uploaded as {arcname} too; rename one, or upload "
@@ -80,6 +107,9 @@ class Packer(tarfile.TarFile):
 
     def addfile(self, tarinfo: tarfile.TarInfo, fileobj: IO[bytes] | None = None) -> None:
         getattr(self, "inodes").clear()  # so that hard links become copies
+        if fileobj and self.has_unnamed_credential(tarinfo, fileobj):
+            self.leave_out(tarinfo.name)
+            return
         super().addfile(tarinfo, fileobj)
         if fileobj and tarinfo.size == 0 and fileobj.read(1):  # as in /proc
             raise WitanError(f"cannot read {tarinfo.name}: its size is not that of its content; use a copy of it")
@@ -100,19 +130,24 @@ def pack(paths: list[str], out: IO[bytes]) -> None:
                 status = os.lstat(path)
                 if archive.identities.get(name) == (status.st_dev, status.st_ino):
                     del archive.identities[name]  # a link may give way to what it leads to
-                archive.add(os.path.realpath(path), name, filter=normalize_entry)
+                archive.add_named(path, name)
+        if archive.left_out:
+            logging.getLogger(__package__).warning(credentials.warning(list(archive.left_out.values())))
     except HasIgnoreFile:
         if not shutil.which("witan-files"):
             raise WitanError("applying .witanignore needs the program witan-files, which is not on PATH") from None
         out.seek(0)
         out.truncate()
-        pack_as_cli(paths, out)
+        for line in pack_as_cli(paths, out):
+            logging.getLogger(__package__).warning(line)
 
 
-def pack_as_cli(paths: list[str], out: IO[bytes]) -> None:
+def pack_as_cli(paths: list[str], out: IO[bytes]) -> list[str]:
+    """Returns the warnings."""
     packer = subprocess.run(["witan-files", "pack", ".", *paths], stdout=out, stderr=subprocess.PIPE)
     if packer.returncode:
         raise WitanError(packer.stderr.decode(errors="replace").strip()) from None
+    return [line for line in packer.stderr.decode(errors="replace").splitlines() if "warning:" in line]
 
 
 def upload(transport: Transport, content: IO[bytes]) -> str:

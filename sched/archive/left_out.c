@@ -1,0 +1,49 @@
+/* Counts the paths, and keeps the first ones for the warning. */
+#include "sched/archive/left_out.h"
+
+#include <limits.h>
+
+#include "core/base/id_map.h"
+#include "core/base/limits.h"
+#include "core/base/text.h"
+#include "sched/archive/digest.h"
+#include "sched/report/report.h"
+
+#define SHOWN_MAX 5u
+
+static struct id_map seen;
+static uint32_t count;
+static struct id digest;
+static char shown[PATH_MAX];
+
+void left_out_add(const char *path)
+{
+	while (text_has_prefix(path, "./"))
+		path += strlen("./");
+	const struct id key = digest_name(path, strlen(path));
+
+	if (count == 0)
+		id_map_init(&seen, FILE_NAMES_MAX);
+	if (id_map_add(&seen, key, 0) != OK)
+		return;
+	for (size_t i = 0; i < sizeof(key.b); i++)
+		digest.b[i] ^= key.b[i];
+	if (count++ < SHOWN_MAX)
+		text_append_item(shown, sizeof(shown), ", ", path);
+}
+
+struct id left_out_digest(void)
+{
+	return digest;
+}
+
+void left_out_report(void)
+{
+	if (count > SHOWN_MAX)
+		text_append(shown, sizeof(shown), " and %u more", count - SHOWN_MAX);
+	if (count > 0)
+		report("warning: the upload leaves out credentials: %s; to send one, add its path "
+		       "to "
+		       "the upload, or else list it in .witanignore",
+		       shown);
+}
