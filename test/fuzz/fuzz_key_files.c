@@ -1,9 +1,11 @@
-/* The node key file and the keyring file. An accepted keyring is written without losing a key. */
+/* The node key file, the keyring file, and the credentials that an upload recognizes. An accepted keyring
+ * is written without losing a key. */
 #include <sodium.h>
 #include <string.h>
 
 #include "core/base/must.h"
 #include "core/proto/identity.h"
+#include "sched/os/credential_files.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -28,8 +30,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	struct identity identity;
 
 	must(sodium_init() >= 0);
+	const bool is_credential = credential_content_matches(file);
+
 	if (identity_decode(file, &identity) == OK)
-		must(id_equal(identity.id, id_from_key(identity.public_key)));
+		must(is_credential && id_equal(identity.id, id_from_key(identity.public_key)));
 	check_keyring(file);
 	return 0;
 }
