@@ -43,7 +43,6 @@ void left_out_report(void)
 		text_append(shown, sizeof(shown), " and %u more", count - SHOWN_MAX);
 	if (count > 0)
 		report("warning: the upload leaves out credentials: %s; to send one, add its path "
-		       "to "
-		       "the upload, or else list it in .witanignore",
+		       "to the upload, or else list it in .witanignore",
 		       shown);
 }
