@@ -52,6 +52,7 @@ static bool is_hex_secret(struct bytes text)
 
 static bool is_token(struct bytes text)
 {
+	text = bytes_trim(text, " \t\n\v\f\r");
 	return bytes_strip_prefix(&text, BYTES("witan_")) && is_hex_secret(text);
 }
 

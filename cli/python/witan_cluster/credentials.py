@@ -35,8 +35,8 @@ JOB_KEY = re.compile(rb"%s (\S+) (?:sha256:%s)?\n?" % (SECRET, SECRET))
 TEXT_FORMATS = re.compile(b"|".join([
     rb"witan-node-key 1\nSECRET\n",
     rb"witan-keyring 1\ncluster [^\n]+\n(?:key SECRET\n)+(?:store SECRET\n)?",
-    rb"witan_SECRET\n?",
-    rb"\[(?:default|login)\]\naddress = [^\n]*\ntoken = witan_SECRET(?:\n.*)?",
+    rb"\s*witan_SECRET\s*",
+    rb"\[(?:default|login)\]\naddress = [^\n]*\ntoken = [^\S\n]*witan_SECRET\s*(?:\n.*)?",
 ]).replace(b"SECRET", SECRET), re.S)
 
 
