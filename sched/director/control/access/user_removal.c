@@ -102,14 +102,18 @@ static bool is_ending(const struct removal *r, const char *login)
 	return strcmp(login, r->name) == 0 || (!r->heir && is_users_token(r, login));
 }
 
-/* Whether a login that ends stored the record. An earlier holder of its name is another owner. */
-static bool ends_with_author(const struct removal *r, const char *login, struct owner owner)
+/* Whether a login that ends stored the record, or owns it. The time finds what it stored before an
+ * unlink, which left it to the account, and spares what an earlier holder of its name stored. */
+static bool ends_with_author(const struct removal *r, const char *login, struct owner owner,
+			     uint64_t stored_us)
 {
 	if (!is_ending(r, login))
 		return false;
+	const struct token_cursor *token = sponsors_find_token(&r->sponsors, login);
+	const uint64_t created_us = token ? token->token.created_us : r->user.created_us;
 	const struct principal author = login_principal(r->before, login);
 
-	return owner_is_caller(&owner, &author);
+	return stored_us > created_us || owner_is_caller(&owner, &author);
 }
 
 static bool login_is_gone(const struct removal *r, const char *login)
@@ -269,7 +273,7 @@ static void end_entries(struct removal *r)
 		if (calendar_record_decode(value, &entry) != OK || (entry.paused && !r->heir))
 			continue;
 		snprintf(name, sizeof(name), "%.*s", BYTES_ARG(key));
-		if (ends_with_author(r, entry.owner, OWNER_OF(r->before, &entry)))
+		if (ends_with_author(r, entry.owner, OWNER_OF(r->before, &entry), entry.updated_us))
 			report(r, change_entry(r, name, entry, value.len), name);
 		else if (!entry.paused && login_is_gone(r, entry.owner) &&
 			 may_be_users(r, entry.owner, entry.updated_us))
@@ -289,7 +293,8 @@ static void report_services(struct removal *r)
 
 		snprintf(name, sizeof(name), "%.*s", BYTES_ARG(key));
 		if (service_record_decode(value, &service) == OK &&
-		    ends_with_author(r, service.owner, OWNER_OF(r->before, &service)))
+		    ends_with_author(r, service.owner, OWNER_OF(r->before, &service),
+				     service.updated_us))
 			report(r, REMOVAL_SERVICE, name);
 	}
 }
