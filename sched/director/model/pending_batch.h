@@ -55,8 +55,8 @@ struct commit_action {
 	struct reply_target reply;
 	const char *warning; /* for ON_COMMIT_REPLY_OK; static, or NULL */
 	bool is_retry;       /* of `subject`, which is warned of as a submission is */
-	struct buffer
-		body; /* if not empty, the response to ON_COMMIT_REPLY_OK; the batch owns it */
+	/* If not empty, the response to ON_COMMIT_REPLY_OK. The batch owns it. */
+	struct buffer body;
 };
 
 struct pending_batch {
