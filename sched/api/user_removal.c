@@ -20,19 +20,19 @@ static const struct {
 		{"invite", "unfinished", "Invite",
 		 " is still valid, because one removal cannot change so much. Revoke it",
 		 "invite revoke"},
-	[REMOVAL_TOKEN_REVOKED] = {"token", "revoked", "Revoked token", ""},
-	[REMOVAL_INVITE_REVOKED] = {"invite", "revoked", "Revoked invite", ""},
-	[REMOVAL_ENTRY_PAUSED] = {"calendar_entry", "paused", "Paused calendar entry", ""},
+	[REMOVAL_TOKEN_REVOKED] = {"token", "revoked", "Revoked token", "", NULL},
+	[REMOVAL_INVITE_REVOKED] = {"invite", "revoked", "Revoked invite", "", NULL},
+	[REMOVAL_ENTRY_PAUSED] = {"calendar_entry", "paused", "Paused calendar entry", "", NULL},
 	[REMOVAL_TOKEN_HANDED_OVER] = {"token", "handed_over", "Handed over token",
 				       ". The user may have a copy. To end it", "token revoke"},
 	[REMOVAL_ENTRY_HANDED_OVER] = {"calendar_entry", "handed_over",
-				       "Handed over calendar entry", ""},
+				       "Handed over calendar entry", "", NULL},
 	[REMOVAL_INVITE_KEPT] = {"invite", "remains", "Invite",
 				 " is still valid, and the user may have a copy. To end it",
 				 "invite revoke"},
 	[REMOVAL_INVITE_USED] =
 		{"invite", "remains", "Nodes that joined with invite",
-		 " remain. Check `witan keys`. To shut one out: witan node revoke NODE"},
+		 " remain. Check `witan keys`. To shut one out: witan node revoke NODE", NULL},
 	[REMOVAL_TOKEN_UNTRACED] = {"token", "remains", "Token",
 				    " may be the user's: its creator is gone. To end it",
 				    "token revoke"},
@@ -45,14 +45,16 @@ static const struct {
 	[REMOVAL_ACCOUNT] =
 		{"account", "remains", "The linked Unix account",
 		 " keeps its access, and can resume its calendar entries. To end that, remove "
-		 "it from the group witan, and from each node in `witan login-node list`"},
+		 "it from the group witan, and from each node in `witan login-node list`",
+		 NULL},
 	[REMOVAL_USER] = {"user", "remains", "User",
 			  " was added or changed by the removed user. To remove them",
 			  "user remove"},
 	[REMOVAL_LOGIN_NODE] =
 		{"login_node", "remains", "Login node",
 		 " got users from the removed user. Check `witan login-node list`. To end "
-		 "one's access: witan login-node remove NODE USER"},
+		 "one's access: witan login-node remove NODE USER",
+		 NULL},
 	[REMOVAL_SERVICE] = {"service", "remains", "Service", " remains. To remove it",
 			     "service remove"},
 	[REMOVAL_JOBS] = {"jobs", "remains", "Any jobs of", " continue. To cancel them",
@@ -68,11 +70,11 @@ enum err user_removal_decode(struct bytes body, struct user_removal *out)
 {
 	/* UPGRADE_FROM(0.6.0): refuse an empty body, which only its director sends. */
 	if (body.len == 0) {
-		*out = (struct user_removal){.note = "an older director removed the user, and left "
-						     "their tokens, invites and "
-						     "calendar entries active: check `witan token "
-						     "list`, `witan invite list` "
-						     "and `witan calendar list`"};
+		*out = (struct user_removal){
+			.note = "an older director removed the user, and left their tokens, "
+				"invites "
+				"and calendar entries active: check `witan token list`, "
+				"`witan invite list` and `witan calendar list`"};
 		return OK;
 	}
 	const enum err err = codec_decode_new(user_removal_table(), body, out, sizeof(*out));
