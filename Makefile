@@ -454,6 +454,11 @@ bench-secure:
 bench-accounts:
 	@$(MAKE) --no-print-directory MODE=release all
 	test/bench/accounts build/release/witan
+.PHONY: bench-holders
+bench-holders:
+	@$(MAKE) --no-print-directory MODE=release all
+	test/bench/holders build/release/witan
+
 .PHONY: bench-gossip
 bench-gossip:
 	@$(MAKE) --no-print-directory MODE=release all build/release/bench-seen
@@ -547,6 +552,7 @@ help:
 	@echo 'make bench-api    benchmark submits, paging and streams over HTTPS (root): ROUNDS= JOBS= STREAMS='
 	@echo 'make bench-sessions compare keystroke echo and port forwarding with OpenSSH (root): ROUNDS= MIB='
 	@echo 'make bench-images compare the start of a cached image with runc, and pulls with Podman (root): ROUNDS='
+	@echo 'make bench-holders compare the move of a job with --always with etcd, Consul and keepalived (root): ROUNDS='
 	@echo 'make bench-gossip benchmark membership against serf, if installed (root)'
 	@echo 'make lab          test real processes in network namespaces (root): LAB=name; see test/INDEX.md'
 	@echo 'make fuzz T=60    fuzz every decoder for T seconds each'

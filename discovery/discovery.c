@@ -171,6 +171,13 @@ void discovery_list_status(const struct discovery *d, uint64_t now_us,
 		d->config.extension->list_status(d->config.extension, now_us, listing);
 }
 
+bool discovery_describe_failed_seeds(const struct discovery *d, char out[DISCOVERY_ERROR_MAX])
+{
+	return seed_list_describe_failure(&d->seeds, out) ||
+	       seed_list_describe_failure(&d->dns_names, out) ||
+	       seed_list_describe_failure(&d->file.hosts, out);
+}
+
 const char *discovery_failure(const struct discovery *d, const char **mechanism)
 {
 	*mechanism = "file";

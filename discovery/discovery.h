@@ -76,5 +76,8 @@ uint64_t discovery_deadline_us(const struct discovery *d);
 /* Initialize `listing` with one row per mechanism and seed. The caller finishes and frees it. */
 void discovery_list_status(const struct discovery *d, uint64_t now_us,
 			   struct listing_builder *listing);
+/* While the node has joined nobody, and its seeds fail: writes the first of them, and how many
+ * others there are, and returns true. */
+bool discovery_describe_failed_seeds(const struct discovery *d, char out[DISCOVERY_ERROR_MAX]);
 /* The error of a file or provider that cannot be read, or NULL. Seeds that do not answer are none. */
 const char *discovery_failure(const struct discovery *d, const char **mechanism);

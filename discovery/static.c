@@ -8,6 +8,7 @@
 #include "core/base/bytes_ops.h"
 #include "core/base/minmax.h"
 #include "core/base/must.h"
+#include "core/base/text.h"
 #include "core/config/config.h"
 #include "core/proto/node_info.h"
 #include "core/proto/status_values.h"
@@ -237,7 +238,8 @@ static void warn_if_alone(struct seed_list *s, uint64_t now_us, struct outbox *o
 	if (others > 0)
 		outbox_log(
 			outbox, LOG_LEVEL_WARN,
-			"no node found yet, trying on: mechanism=%s asked=%u first=%s; to see what "
+			"no node found yet, trying on: mechanism=%s asked=%u first=%s; if those "
+			"machines have been replaced, name a current member instead; to see what "
 			"keeps it apart: witan doctor",
 			s->mechanism, others, host_spec_text(&other->host).s);
 	else if (s->count > 0 && !(s->config->roles & ROLE_SCHEDULER))
@@ -335,6 +337,28 @@ static const char *seed_error(const struct seed_list *s, const struct seed *seed
 		if (config->describe_failure(config->context, seed->addrs[i], text))
 			return text;
 	return "";
+}
+
+bool seed_list_describe_failure(const struct seed_list *s, char out[DISCOVERY_ERROR_MAX])
+{
+	char text[DISCOVERY_ERROR_MAX];
+	uint32_t count = 0;
+
+	out[0] = '\0';
+	for (uint32_t i = 0; i < s->count && !s->joined; i++) {
+		const struct seed *seed = &s->seeds[i];
+
+		if (seed_is_self(s, seed))
+			continue;
+		count++;
+		const char *error = seed_error(s, seed, text);
+
+		if (error[0] && !out[0])
+			text_append(out, DISCOVERY_ERROR_MAX, "%s", host_spec_text(&seed->host).s);
+	}
+	if (out[0] && count > 1)
+		text_append(out, DISCOVERY_ERROR_MAX, " and %u more", count - 1);
+	return out[0] != '\0';
 }
 
 void seed_list_status(const struct seed_list *s, uint64_t now_us, struct listing_builder *listing)

@@ -67,3 +67,5 @@ void seed_list_handle_resolved(struct seed_list *s, const struct event *event,
 void seed_list_joined(struct seed_list *s, struct addr addr, struct id id, uint64_t now_us);
 uint64_t seed_list_deadline_us(const struct seed_list *s);
 void seed_list_status(const struct seed_list *s, uint64_t now_us, struct listing_builder *listing);
+/* See discovery_describe_failed_seeds(). */
+bool seed_list_describe_failure(const struct seed_list *s, char out[DISCOVERY_ERROR_MAX]);

@@ -247,6 +247,10 @@ static struct listing_cell member_cell(struct buffer *scratch, const void *data,
 		return cell_number(member->incarnation);
 	case MEMBER_FINGERPRINT:
 		return hex_cell(scratch, info->fingerprint);
+	case MEMBER_MAY_SCHEDULE: /* gossip tells a spare only by its certificate */
+		return cell_if(info->roles != ROLE_WORKER ||
+				       certificate_is_present(&info->certificate),
+			       cell_bool(node_info_may_schedule(info)));
 	}
 	return cell_nil();
 }

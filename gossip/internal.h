@@ -60,6 +60,7 @@ struct probe {
 	struct id target;
 	uint64_t started_us;
 	uint64_t indirect_us; /* when to send ping-reqs; NEVER once sent */
+	uint64_t check_us;    /* when to check the stream ping's link; NEVER if that is not due */
 	uint64_t deadline_us;
 	struct id helpers[INDIRECT_PROBES_MAX];
 	uint8_t helper_count;
@@ -73,6 +74,7 @@ struct probe {
 	bool is_recheck;        /* follows a failed probe or another member's accusation */
 	bool is_sweep;
 	bool port_closed; /* the fallback connection was refused */
+	bool stalled;     /* the target's host has acknowledged the stream ping */
 	/* Extra helpers: the members that this node heard just before and after a refusal. */
 	struct id heard_helpers[HEARD_HELPERS_MAX];
 	uint8_t heard_helper_count;
@@ -196,6 +198,7 @@ struct swim {
 	struct rtt_estimator rtt;
 	struct vivaldi vivaldi;
 	uint64_t last_received_us; /* last valid packet from any peer */
+	uint64_t last_acked_us;    /* last time that a silent member's host acknowledged TCP */
 	bool hears_nobody;         /* see silence.c */
 	struct member_log log;
 	struct tunnel tunnel;
@@ -270,6 +273,7 @@ struct accusation {
 	uint64_t incarnation;
 	uint32_t nack_count; /* helpers that could not reach it either */
 	bool port_closed;    /* its host refused a connection */
+	bool stalled;        /* its host acknowledges TCP */
 };
 
 static inline struct member *swim_self(const struct swim *s)
@@ -423,6 +427,8 @@ void transition_set_state(struct swim *s, uint32_t slot, enum member_state state
 			  uint64_t incarnation);
 void transition_to_alive(struct swim *s, uint32_t slot, uint64_t incarnation);
 void transition_to_suspect(struct swim *s, uint32_t slot, const struct accusation *accusation);
+/* Give a suspect the timeout of a stalled process, and tell the others. False if it has that. */
+bool transition_mark_stalled(struct swim *s, uint32_t slot);
 void transition_to_dead(struct swim *s, uint32_t slot, uint64_t incarnation, uint32_t suspected_ms,
 			uint32_t accuser_count);
 void transition_to_left(struct swim *s, uint32_t slot, const struct member_leave *leave);
@@ -493,6 +499,10 @@ void probe_tick(struct swim *s);
 void probe_turn(struct swim *s);
 /* Call when a stream to `id` breaks or is refused. */
 void probe_handle_broken_link(struct swim *s, struct id id, bool refused);
+/* Call when a gossip stream to `id` ends, for whatever reason. */
+void probe_handle_link_lost(struct swim *s, struct id id);
+/* Call for EVENT_LINK_ACKED. */
+void probe_handle_link_acked(struct swim *s, struct id id);
 /* Probe a member that another node suspects, with a probability such that about three members of
  * the view do. */
 void probe_verify_suspect(struct swim *s, uint32_t slot);

@@ -34,8 +34,9 @@
 #define SPACING_MAX_US        10000000u
 
 /* By default journald drops a service's entries beyond 10,000 in 30 s. Its window can overlap two
- * of ours, and jobs are logged too. Joins get only a part, so that a node that has just found a
- * large cluster still logs other changes. Long labels cost more, to fit into the log queue. */
+ * of ours, and other entries need room too (net/os/log_output.h). Joins get only a part, so that a
+ * node that has just found a large cluster still logs other changes. Long labels cost more, to fit
+ * into the log queue. */
 #define EVENT_WINDOW_US      30000000u
 #define EVENT_COST_MAX       4000u
 #define JOIN_COST_MAX        3000u

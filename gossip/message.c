@@ -74,6 +74,10 @@ static void decode_update(struct unpack *u, struct member_update *out)
 		out->accuser_count = unpack_u16(u);
 		out->port_closed = unpack_bool(u);
 		known_fields += 2;
+		if (n > known_fields) {
+			out->stalled = unpack_bool(u);
+			known_fields++;
+		}
 	}
 	if (out->state == MEMBER_DEAD) {
 		out->suspected_ms = unpack_u32(u);
@@ -287,10 +291,11 @@ static void encode_update(struct pack *p, const struct member_update *update)
 {
 	bool dead = update->state == MEMBER_DEAD;
 	bool accused = dead || update->state == MEMBER_SUSPECT;
+	bool stalled = update->state == MEMBER_SUSPECT && update->stalled;
 
 	must(update->state <= MEMBER_LEFT);
 	must(update->incarnation <= INCARNATION_MAX);
-	pack_array(p, accused ? 8 : 5);
+	pack_array(p, (accused ? 8u : 5u) + stalled);
 	pack_id(p, update->id);
 	pack_u64(p, update->boot);
 	pack_u64(p, update->incarnation);
@@ -304,6 +309,8 @@ static void encode_update(struct pack *p, const struct member_update *update)
 		pack_u64(p, update->accuser_count);
 	if (accused && !dead)
 		pack_bool(p, update->port_closed);
+	if (stalled)
+		pack_bool(p, true);
 }
 
 enum err message_encode_update(struct buffer *out, const struct member_update *update)

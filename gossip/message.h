@@ -9,7 +9,7 @@
  *    PING_REQ         3  [seq, target, timeout_ms]
  *    NACK             4  [seq, target]: the helper has no ack yet
  *    UPDATE           5  [id, boot, incarnation, state, info_digest], then
- *                          suspect: accuser, accuser_count, port_closed
+ *                          suspect: accuser, accuser_count, port_closed, then stalled if true
  *                          dead:    accuser, suspected_ms, accuser_count
  *    NODE_INFO        6  [encoded node info]: follows the update that has its digest
  *    INFO_REQUEST     7  [ids]: requests their updates and node info
@@ -77,6 +77,7 @@ struct member_update {
 	uint32_t suspected_ms;  /* DEAD: duration of the suspicion */
 	uint16_t accuser_count; /* SUSPECT, DEAD: members that could not reach it; 0: unknown */
 	bool port_closed;       /* SUSPECT: its host refused a connection */
+	bool stalled;           /* SUSPECT: its host acknowledges TCP */
 };
 
 struct member_leave {

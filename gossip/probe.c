@@ -8,6 +8,9 @@
  * a helper. Without one, the local health score rises by one, plus one per missing nack, and the
  * target is suspected if any helper sent a nack. A refused connection needs no nack.
  *
+ * If the target's host acknowledges the stream ping's bytes, the process is stalled rather than
+ * dead. The accusation says so, and the suspicion lasts longer.
+ *
  * The direct timeout adapts to measured round trips (rtt.h). Times are scaled by local health. */
 #include "core/base/minmax.h"
 #include "core/base/must.h"
@@ -17,6 +20,9 @@
 
 #define VERIFIER_COUNT 3u  /* expected number of members that verify an accusation */
 #define NACK_PERCENT   80u /* send the nack at this share of the timeout (Lifeguard) */
+/* Check the stream ping's link at this share of the timeout: after a delayed TCP acknowledgement,
+ * but before the nacks end the probe. */
+#define CHECK_PERCENT 70u
 /* The distance on the ring advances by a prime above any view size, so it still visits every peer.
  * With a stride of one, network coordinates converge more slowly. */
 #define RING_STRIDE              1000003u
@@ -33,6 +39,7 @@
 static void arm_probe_timer(struct swim *s, const struct probe *probe)
 {
 	arm_timer(s, TIMER_PROBE_TIMEOUT, min_u64(probe->indirect_us, probe->deadline_us));
+	arm_timer(s, TIMER_PROBE_TIMEOUT, probe->check_us);
 }
 
 /* Recompute the timer, so that completed probes cause no wakeup. */
@@ -151,6 +158,7 @@ static struct probe *start_probe(struct swim *s, uint32_t slot, bool is_recheck)
 		.is_recheck = is_recheck,
 		.started_us = s->now_us,
 		.indirect_us = s->now_us + scaled_us(s, direct_timeout_ms(s, is_recheck)),
+		.check_us = NEVER,
 	};
 	probe->deadline_us = probe->indirect_us + scaled_us(s, indirect_timeout_ms(s));
 	encode_ping(s, slot, probe->seq);
@@ -463,6 +471,18 @@ void probe_handle_broken_link(struct swim *s, struct id id, bool refused)
 	arm_probe_timer(s, probe);
 }
 
+/* Whatever closes a connection is not stalled. It may be a proxy for a member that has exited. And
+ * the check could now find another link, which is idle and so has nothing to acknowledge. */
+void probe_handle_link_lost(struct swim *s, struct id id)
+{
+	struct probe *probe = find_probe(s, id);
+
+	if (probe == NULL)
+		return;
+	probe->check_us = NEVER;
+	probe->stalled = false;
+}
+
 /* --- timeouts --- */
 
 /* Return whether a failed probe is evidence against its target. If no helper replied either, and no
@@ -484,7 +504,8 @@ static bool may_be_due_to_overload(const struct swim *s, const struct member *me
 	       (member->state != MEMBER_ALIVE || member->silent_us < overload_delay_us(s));
 }
 
-/* Gossip can miss a member for longer than the suspicion of a closed port lasts. */
+/* Gossip can miss a member for longer than the suspicion of a closed port lasts, or than what is
+ * left of one when a stall is found. */
 static void send_suspicion_to_all(struct swim *s, uint32_t suspect)
 {
 	const struct member_update update = swim_make_update(s, suspect);
@@ -515,7 +536,8 @@ static void handle_probe_failure(struct swim *s, struct probe *probe, uint32_t s
 	const uint32_t helper_cursor = probe->helper_cursor;
 	const struct accusation accusation = {s->identity->id, member->incarnation,
 					      (uint32_t)__builtin_popcount(probe->confirm_mask),
-					      is_port_closed(s, probe) && !is_outdated};
+					      is_port_closed(s, probe) && !is_outdated,
+					      probe->stalled && !is_outdated};
 	const bool heard_nobody = s->last_received_us < probe->started_us;
 
 	must(nacks <= probe->helper_count);
@@ -564,6 +586,10 @@ static void advance_probe(struct swim *s, struct probe *probe)
 {
 	uint32_t slot = member_table_find(&s->members, probe->target);
 
+	if (s->now_us >= probe->check_us) {
+		probe->check_us = NEVER;
+		outbox_check_link(s->outbox, &(struct peer){.id = probe->target}, PURPOSE_GOSSIP);
+	}
 	if (slot == SLOT_NONE || !member_is_live(member_table_at(&s->members, slot))) {
 		probe->seq = 0;
 	} else if (s->now_us >= probe->deadline_us) {
@@ -574,6 +600,8 @@ static void advance_probe(struct swim *s, struct probe *probe)
 		if (is_port_closed(s, probe))
 			ask_last_sender(s, probe);
 		send_stream_ping(s, slot, probe->seq);
+		probe->check_us =
+			s->now_us + (probe->deadline_us - s->now_us) * CHECK_PERCENT / 100;
 	}
 }
 
@@ -719,6 +747,23 @@ void probe_handle_nack(struct swim *s, const struct swim_probe_message *nack)
 		probe->deadline_us = s->now_us; /* all helpers have confirmed the failure */
 		arm_probe_timer(s, probe);
 	}
+}
+
+/* If the member is a suspect already, the other members' timers are running. */
+void probe_handle_link_acked(struct swim *s, struct id id)
+{
+	const uint32_t slot = member_table_find(&s->members, id);
+	struct probe *probe = find_probe(s, id);
+
+	if (slot == SLOT_NONE)
+		return;
+	s->last_acked_us = s->now_us;
+	if (probe != NULL)
+		probe->stalled = true;
+	if (member_table_at(&s->members, slot)->state != MEMBER_SUSPECT)
+		return;
+	if (transition_mark_stalled(s, slot) && swim_size(s) < LARGE_VIEW_MIN)
+		send_suspicion_to_all(s, slot);
 }
 
 static struct probe_relay *find_unused_relay(struct swim *s)

@@ -29,6 +29,7 @@ struct member_update swim_make_update(const struct swim *s, uint32_t slot)
 		update.accuser = suspicion_last_accuser(member->suspicion);
 		update.accuser_count = (uint16_t)suspicion_accuser_count(member->suspicion);
 		update.port_closed = member->suspicion->port_closed;
+		update.stalled = member->suspicion->stalled;
 	} else if (member->state == MEMBER_DEAD) {
 		update.accuser = s->identity->id;
 		update.suspected_ms = member->suspected_ms;

@@ -50,6 +50,7 @@ struct suspicion *suspicion_open(struct suspicion_params params, struct id accus
 		.min_ms = params.min_ms,
 		.max_ms = params.max_ms,
 		.port_closed_ms = params.port_closed_ms,
+		.stalled_ms = params.stalled_ms,
 		.confirmations_needed = params.confirmations_needed,
 		.confirmations = (uint8_t)min_u64(nack_count, params.confirmations_needed),
 		.accuser_count = 1,
@@ -101,6 +102,14 @@ bool suspicion_mark_port_closed(struct suspicion *s)
 	return changed;
 }
 
+bool suspicion_mark_stalled(struct suspicion *s)
+{
+	bool changed = !s->stalled;
+
+	s->stalled = true;
+	return changed;
+}
+
 uint32_t suspicion_timeout_ms(uint32_t min_ms, uint32_t max_ms, uint32_t missing)
 {
 	/* 1024 * log(C + 1) / log(K + 1), indexed by C. */
@@ -120,6 +129,8 @@ uint64_t suspicion_deadline_us(const struct suspicion *s, uint32_t alive_peers)
 
 	if (s->refused_here || (s->port_closed && missing == 0))
 		ms = s->port_closed_ms;
+	else if (s->stalled)
+		ms = max_u64(ms, s->stalled_ms);
 	return max_u64(s->started_us + ms * 1000, s->not_before_us);
 }
 

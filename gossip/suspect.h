@@ -8,8 +8,9 @@
  * A suspicion needs only the confirmations that can exist, so C also counts those for which the
  * view has no members, or only suspects.
  *
- * Invariant: min_ms <= timeout <= max_ms. There are two exceptions. A local pause extends it
- * (suspicion_extend), and a closed port ends it after port_closed_ms. */
+ * Invariant: min_ms <= timeout <= max_ms. There are three exceptions. A local pause extends it
+ * (suspicion_extend), a stalled process gets at least stalled_ms, and a closed port ends it after
+ * port_closed_ms. */
 #pragma once
 
 #include <stdint.h>
@@ -24,6 +25,7 @@ struct suspicion {
 	uint32_t min_ms;
 	uint32_t max_ms;
 	uint32_t port_closed_ms;
+	uint32_t stalled_ms;
 	uint8_t confirmations_needed; /* K, or fewer if the view was smaller */
 	uint8_t confirmations;        /* C: excludes the first accuser */
 	uint8_t accuser_count;
@@ -31,6 +33,7 @@ struct suspicion {
 	/* It refused this node's own. Another node's refusal counts only once it is confirmed,
 	 * because a firewall may have rejected all of that node's connections. */
 	bool refused_here;
+	bool stalled; /* its host has acknowledged a ping over TCP, from any member */
 	struct id accusers[SUSPECT_CONFIRM_MAX + 1];
 };
 
@@ -38,6 +41,7 @@ struct suspicion_params {
 	uint32_t min_ms;
 	uint32_t max_ms;
 	uint32_t port_closed_ms;
+	uint32_t stalled_ms;
 	uint8_t confirmations_needed;
 };
 /* min_ms is alpha * max(1, log10(member_count)) probe intervals; max_ms is beta * min_ms. */
@@ -58,6 +62,8 @@ bool suspicion_confirm(struct suspicion *s, struct id accuser, uint32_t nack_cou
 bool suspicion_is_confirmed(const struct suspicion *s);
 /* Record a refused connection, which rules out a mere pause. Returns true if this is new. */
 bool suspicion_mark_port_closed(struct suspicion *s);
+/* Record that the suspect's host is up, although it does not answer. Returns true if this is new. */
+bool suspicion_mark_stalled(struct suspicion *s);
 /* `alive_peers`: the other members that are not suspects, and so are able to confirm. */
 uint64_t suspicion_deadline_us(const struct suspicion *s, uint32_t alive_peers);
 /* The end of the maximum timeout. */

@@ -247,8 +247,10 @@ static void handle_link(struct swim *s, const struct event *event)
 {
 	if (event->link.up)
 		return;
-	if (event->link.purpose == PURPOSE_GOSSIP)
+	if (event->link.purpose == PURPOSE_GOSSIP) {
 		sync_handle_link_lost(s, &event->link.peer);
+		probe_handle_link_lost(s, event->link.peer.id);
+	}
 	if (event->link.broken)
 		probe_handle_broken_link(s, event->link.peer.id, event->link.refused);
 }
@@ -264,6 +266,9 @@ static void dispatch_event(struct swim *s, const struct event *event)
 		break;
 	case EVENT_LINK:
 		handle_link(s, event);
+		break;
+	case EVENT_LINK_ACKED:
+		probe_handle_link_acked(s, event->link.peer.id);
 		break;
 	case EVENT_DISK:
 		if (event->disk.token == s->save.token && event->disk.token != 0)

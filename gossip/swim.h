@@ -96,8 +96,8 @@ struct swim *swim_open(const struct swim_config *config, struct bytes saved, uin
 void swim_close(struct swim *s); /* accepts NULL */
 
 /* Handle an event, then run due timers. Uses DATAGRAM, FRAME (FRAME_GOSSIP) and NOTIFY_CANDIDATE
- * for this view, and LINK, DISK, VERIFIED and WAKE. Ignores all others, including SIGNAL (see
- * swim_log_members). */
+ * for this view, and LINK, LINK_ACKED, DISK, VERIFIED and WAKE. Ignores all others, including
+ * SIGNAL (see swim_log_members). */
 void swim_step(struct swim *s, const struct event *event, struct outbox *outbox);
 uint64_t swim_deadline_us(const struct swim *s);
 /* The view of a FRAME_GOSSIP body, or VIEW_COUNT if it has none that is known. */

@@ -21,6 +21,10 @@
 /* A member with 80% packet loss in both directions still acks about one probe in eight. */
 #define TOLERATED_FAILURES_MAX 30u
 #define POSTPONE_INTERVALS_MAX 10u
+/* A process whose host is up may stall for this many probe intervals. Faster probes do not make
+ * stalls shorter, so there is a minimum. */
+#define STALL_INTERVALS 8u
+#define STALL_MIN_MS    4000u
 
 static_assert(MEMBERS_MAX * sizeof(struct node_info) < OUTBOX_BYTES_MAX,
 	      "an isolated node reports every member in one step");
@@ -80,12 +84,15 @@ static uint32_t alive_peer_count(const struct swim *s)
 
 /* Lifeguard's minimum timeout allows for accusers that arrive one at a time. Nacks confirm at once,
  * so the minimum only has to let a refutation spread, which takes a quarter of Lifeguard's. The
- * tolerated pause comes before that. Together they are at least two probe intervals. */
+ * tolerated pause comes before that. Together they are at least two probe intervals. For a
+ * stalled process, the tolerated stall takes the place of that pause. */
 struct suspicion_params transition_suspicion_params(const struct swim *s)
 {
 	struct suspicion_params params = suspicion_params_for(
 		cluster_size(s), s->suspicion_mult, s->suspicion_max_mult, s->probe_interval_ms);
 	const uint64_t floor_ms = min_u64(params.min_ms, UINT64_C(2) * s->probe_interval_ms);
+	const uint64_t stall_ms =
+		max_u64(STALL_INTERVALS * probe_interval_us(s) / 1000, STALL_MIN_MS);
 
 	if (!has_feature(s, SWIM_LHA_SUSPICION)) {
 		params.max_ms = params.min_ms;
@@ -93,6 +100,7 @@ struct suspicion_params transition_suspicion_params(const struct swim *s)
 	} else if (has_feature(s, SWIM_NACK_CONFIRM)) {
 		params.min_ms /= 4;
 	}
+	params.stalled_ms = (uint32_t)(params.min_ms + stall_ms);
 	params.min_ms = (uint32_t)max_u64(params.min_ms + s->tolerated_pause_ms, floor_ms);
 	params.max_ms += s->tolerated_pause_ms;
 	return params;
@@ -164,6 +172,21 @@ static void start_suspicion(struct swim *s, uint32_t slot, const struct accusati
 		probe_verify_suspect(s, slot);
 }
 
+/* Each member times its own suspicion, and only a few probe the suspect, so all need the news. The
+ * timer may fire before the new deadline, and is then armed again. */
+bool transition_mark_stalled(struct swim *s, uint32_t slot)
+{
+	struct member *member = member_table_at(&s->members, slot);
+
+	must(member->state == MEMBER_SUSPECT);
+	if (!suspicion_mark_stalled(member->suspicion))
+		return false;
+	outbox_log(s->outbox, LOG_LEVEL_DEBUG, "member stalled: id=%s view=%s",
+		   id_text(member->info->id).s, view_name(s->view));
+	swim_broadcast(s, slot, BROADCAST_DOWN);
+	return true;
+}
+
 /* Start a suspicion, or confirm the current one. */
 void transition_to_suspect(struct swim *s, uint32_t slot, const struct accusation *accusation)
 {
@@ -181,6 +204,8 @@ void transition_to_suspect(struct swim *s, uint32_t slot, const struct accusatio
 			has_feature(s, SWIM_NACK_CONFIRM) ? accusation->nack_count : 0);
 	if (accusation->port_closed && has_feature(s, SWIM_PORT_CLOSED))
 		changed |= suspicion_mark_port_closed(member->suspicion);
+	if (accusation->stalled)
+		transition_mark_stalled(s, slot);
 	if (!changed)
 		return;
 	/* Another node's refusal is not enough without confirmations, so try the port from here. */
@@ -469,7 +494,7 @@ void transition_admit(struct swim *s, const struct member_update *update,
 	if (update->state == MEMBER_SUSPECT)
 		transition_to_suspect(s, slot,
 				      &(struct accusation){update->accuser, update->incarnation, 0,
-							   update->port_closed});
+							   update->port_closed, update->stalled});
 }
 
 /* --- timeouts --- */
@@ -505,13 +530,16 @@ static uint64_t postpone_us(const struct swim *s, uint64_t deadline_us, uint64_t
 	return max_u64(deadline_us, max_u64(postponed_us, overloaded_us));
 }
 
-/* As long as a suspicion that nobody confirms. */
+/* As long as a suspicion that nobody confirms. If a host acknowledges TCP, all peers may be stalled
+ * instead, and the last packet can have come a probe interval before they did. */
 uint64_t transition_isolation_deadline_us(const struct swim *s)
 {
 	const struct suspicion_params params = transition_suspicion_params(s);
-	const uint64_t timeout_ms =
+	uint64_t timeout_ms =
 		suspicion_timeout_ms(params.min_ms, params.max_ms, params.confirmations_needed);
 
+	if (s->last_acked_us > s->last_received_us)
+		timeout_ms = max_u64(timeout_ms, params.stalled_ms + s->probe_interval_ms);
 	return postpone_us(s, s->last_received_us + timeout_ms * 1000,
 			   s->last_received_us + params.max_ms * UINT64_C(1000));
 }

@@ -244,7 +244,8 @@ static void apply_to_known(struct swim *s, uint32_t slot, const struct member_up
 			transition_to_suspect(s, slot,
 					      &(struct accusation){update->accuser,
 								   update->incarnation, nack_count,
-								   update->port_closed});
+								   update->port_closed,
+								   update->stalled});
 		/* The sender has missed the refutation, which we no longer gossip. */
 		else if (member->state == MEMBER_ALIVE && !from_sync &&
 			 has_feature(s, SWIM_REPROBE) &&

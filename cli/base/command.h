@@ -87,6 +87,8 @@ struct command {
 
 	/* Returns the exit code. NULL if a subcommand is required. */
 	int (*run)(struct command_context *ctx);
+	/* Optional. Returns the word to parse in place of argv[i], for an option with two meanings. */
+	char *(*respell)(char *const *argv, int i);
 	int action; /* tells apart subcommands that share `run` */
 	enum command_scope scope;
 	bool takes_job_command; /* the words after `--` are a job's command, not arguments */

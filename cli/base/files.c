@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "cli/base/fail.h"
 #include "core/os/fd.h"
 
 #define CONCURRENT_WRITERS_MAX 1000u
@@ -120,6 +121,18 @@ enum err directory_create(const char *path, mode_t mode)
 		return OK;
 	errno = ENOTDIR;
 	return ERR_NOT_FOUND;
+}
+
+int file_error_exit_code(enum err err)
+{
+	if (err == ERR_DENIED)
+		return EXIT_DENIED;
+	return err == ERR_NO_SPACE || err == ERR_IO ? EXIT_ERROR : EXIT_CONFIG;
+}
+
+int fail_file(const char *path, enum err err)
+{
+	return fail(file_error_exit_code(err), "%s: %s", path, err_text(err));
 }
 
 bool file_exists(const char *path)

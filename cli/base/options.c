@@ -182,7 +182,11 @@ void options_attach_values(const struct command_topic *topics, int *argc, char *
 {
 	const struct command *root = NULL, *command = NULL;
 
-	for (int i = 1; i + 1 < *argc && strcmp(argv[i], "--") != 0; i++) {
+	for (int i = 1; i < *argc && strcmp(argv[i], "--") != 0; i++) {
+		if (command && command->respell)
+			argv[i] = command->respell(argv, i);
+		if (i + 1 == *argc)
+			return;
 		const char *next = argv[i + 1], *value;
 
 		if (argv[i][0] != '-') {

@@ -45,7 +45,8 @@ extern const struct command_option connection_options[];
 const struct command_option *connection_option_find(const char *word, const char **value);
 
 /* Rewrite `--name -value` as `--name=-value`, as in `run --name --address`, because global options
- * are removed in passes that do not know the command's own. The new words are never freed. */
+ * are removed in passes that do not know the command's own. The new words are never freed.
+ * This also applies the command's `respell`. */
 void options_attach_values(const struct command_topic *topics, int *argc, char **argv);
 /* Parse the words that follow the command's name and check them against the table. Prints any
  * error and returns the exit code. Call options_fini() in either case. */

@@ -63,7 +63,7 @@ static int load_file(struct config *c, const struct command *command, const char
 		code = fail_into(error, EXIT_CONFIG, "%s is a directory, not a configuration file",
 				 path);
 	else if (err)
-		code = fail_into(error, EXIT_CONFIG, "%s: %s", path, err_text(err));
+		code = fail_into(error, file_error_exit_code(err), "%s: %s", path, err_text(err));
 	else if (config_parse_needed(c, path, buffer_bytes(&text), needs_of(command), error) != OK)
 		code = EXIT_CONFIG;
 	/* Programs that call sbatch often parse its standard error too. */

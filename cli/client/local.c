@@ -17,6 +17,7 @@
 #include "cli/base/clock.h"
 #include "cli/base/fail.h"
 #include "cli/base/retry.h"
+#include "cli/client/known_schedulers.h"
 #include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "core/base/text.h"
@@ -172,11 +173,18 @@ int client_open(struct client *c, const struct config *config)
 	c->release.is_required = true;
 	config_socket(config, configured);
 	c->fd = connect_to(configured);
+	const int configured_errno = errno;
+
 	if (is_default)
 		for (size_t i = 0;
 		     c->fd < 0 && errno != EACCES && i < sizeof(installed) / sizeof(*installed);
 		     i++)
 			c->fd = connect_to(tried = installed[i]);
+	/* If no node runs, the message is about the one of this machine's role. */
+	if (c->fd < 0 && errno != EACCES && errno != EPERM) {
+		tried = configured;
+		errno = configured_errno;
+	}
 	snprintf(c->path, sizeof(c->path), "%s", tried);
 	c->was_connected = c->fd >= 0;
 	if (c->fd >= 0)
@@ -400,6 +408,14 @@ uint64_t client_send(struct client *c, enum rpc_method method, struct id node,
 	return 0;
 }
 
+static void take_news(struct client *c, struct bytes body)
+{
+	struct remote_news news;
+
+	if (remote_news_decode(body, &news) == OK)
+		known_schedulers_learn(c->remote, &news);
+}
+
 /* Decode the next response from data that has already been read. */
 static bool next_buffered_response(struct client *c, uint64_t *request_id,
 				   struct rpc_response *response)
@@ -427,6 +443,10 @@ static bool next_buffered_response(struct client *c, uint64_t *request_id,
 			copy_error(c, response);
 			c->error_code = response->code;
 			return false;
+		}
+		if (c->remote && frame.request_id == REMOTE_NEWS_ID) {
+			take_news(c, response->body);
+			continue;
 		}
 		if (release_check_take(&c->release, frame.request_id, response))
 			continue;
@@ -474,7 +494,9 @@ bool client_receive(struct client *c, int timeout_ms, uint64_t *request_id,
 {
 	int64_t deadline_ms = monotonic_ms() + timeout_ms;
 
-	if (prefetched_next(&c->prefetched, request_id, response))
+	/* The wait for the status discards other responses. The node sends none before the status, but a
+	 * prefetched one may be ready. */
+	if (!c->release.is_awaited && prefetched_next(&c->prefetched, request_id, response))
 		return true;
 	for (;;) {
 		if (next_buffered_response(c, request_id, response))
@@ -593,6 +615,13 @@ bool client_outcome_is_unknown(int code, enum rpc_error_kind kind)
 	       kind == RPC_ERROR_OUTCOME_UNKNOWN;
 }
 
+/* From now on, use only the addresses that the user has given. Returns the exit code. */
+static int stop_following(struct client *c)
+{
+	c->remote->follows = false;
+	return c->fd >= 0 ? reconnect_once(c) : EXIT_OK;
+}
+
 int client_try(struct client *c, enum rpc_method method, struct id node, struct bytes arguments,
 	       int timeout_ms, struct bytes *body)
 {
@@ -600,6 +629,9 @@ int client_try(struct client *c, enum rpc_method method, struct id node, struct 
 
 	c->error_kind = RPC_ERROR_OTHER;
 	c->outcome_unknown = false;
+	if (info->changes_receiver && c->remote && c->remote->follows &&
+	    stop_following(c) != EXIT_OK)
+		return c->error_code;
 	for (uint32_t retries = 0;; retries++) {
 		const uint64_t sent_id = client_send(c, method, node, arguments);
 		if (!sent_id)
@@ -617,7 +649,8 @@ int client_try(struct client *c, enum rpc_method method, struct id node, struct 
 			client_append_error(c, CLIENT_OUTCOME_UNKNOWN);
 			return code;
 		}
-		if (retries == c->remote->addresses.count || !client_reconnect(c, 0))
+		if (retries >= c->remote->addresses.count + c->remote->learned.count ||
+		    !client_reconnect(c, 0))
 			return code;
 	}
 }

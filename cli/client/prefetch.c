@@ -10,6 +10,9 @@
 #define SILENCE_MAX_MS 5000
 /* No more requests are sent once the client holds this much. */
 #define HELD_BYTES_MAX (64u << 20)
+/* The local node drops a connection with more than CHANNEL_QUEUE_MAX unread. The rest of that is for
+ * the responses' other fields. */
+#define AWAITED_BYTES_MAX (CHANNEL_QUEUE_MAX / 4 * 3)
 
 struct queued_request {
 	struct prefetch_request request; /* its arguments are in `arguments` */
@@ -22,6 +25,7 @@ struct prefetch {
 	struct queued_request *queue;
 	uint32_t count, capacity;
 	uint32_t sent_count, in_flight;
+	size_t awaited_bytes; /* the sum of `data_size_max` in flight */
 };
 
 struct prefetch *prefetch_open(struct client *c)
@@ -47,15 +51,27 @@ void prefetch_add(struct prefetch *prefetch, struct prefetch_request request)
 	prefetch->queue[prefetch->count++] = queued;
 }
 
+static bool may_send(const struct prefetch *prefetch, const struct prefetch_request *request)
+{
+	const struct client *c = prefetch->c;
+
+	if (prefetch->in_flight == CLIENT_WINDOW || c->prefetched.size >= HELD_BYTES_MAX)
+		return false;
+	return c->remote || prefetch->awaited_bytes + request->data_size_max <= AWAITED_BYTES_MAX;
+}
+
 static void send_requests(struct prefetch *prefetch)
 {
-	while (prefetch->sent_count < prefetch->count && prefetch->in_flight < CLIENT_WINDOW &&
-	       prefetch->c->prefetched.size < HELD_BYTES_MAX) {
+	while (prefetch->sent_count < prefetch->count &&
+	       may_send(prefetch, &prefetch->queue[prefetch->sent_count].request)) {
 		struct queued_request *queued = &prefetch->queue[prefetch->sent_count++];
 
 		queued->request_id = client_send(prefetch->c, queued->request.method,
 						 queued->request.node, queued->request.arguments);
-		prefetch->in_flight += queued->request_id != 0;
+		if (queued->request_id == 0)
+			continue;
+		prefetch->in_flight++;
+		prefetch->awaited_bytes += queued->request.data_size_max;
 	}
 }
 
@@ -77,6 +93,7 @@ static void handle_response(struct prefetch *prefetch, struct queued_request *qu
 
 	queued->request_id = 0;
 	prefetch->in_flight--;
+	prefetch->awaited_bytes -= request.data_size_max;
 	if (response->code != EXIT_OK)
 		return;
 	prefetched_add(&prefetch->c->prefetched, &answered, response);

@@ -20,6 +20,7 @@ struct prefetch_request {
 	enum rpc_method method;
 	struct id node;
 	struct bytes arguments;
+	size_t data_size_max;     /* of the output or archive in its response */
 	prefetch_handler *handle; /* optional */
 	void *context;
 };

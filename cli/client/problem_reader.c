@@ -1,6 +1,7 @@
 /* Combines a node's own problems with a scheduler's list. */
 #include "cli/client/problem_reader.h"
 
+#include "sched/api/problem_causes.h"
 #include "sched/api/problem_listing.h"
 
 /* Returns the exit code of the request. */
@@ -36,5 +37,6 @@ bool problem_reader_read(struct client *c, bool is_scheduler, int timeout_ms,
 		if (!problem_list_find(&own, &cluster.items[i]))
 			problem_list_put(list, &cluster.items[i]);
 	problem_list_finish(list);
+	problem_causes_apply(list);
 	return cluster_code == EXIT_OK;
 }

@@ -16,16 +16,17 @@
 #include "core/base/must.h"
 #include "core/config/ini.h"
 
+#define FILE_NAME     "logins"
 #define FILE_SIZE_MAX (SAVED_LOGINS_MAX * sizeof(struct remote_config))
 
-static bool find_path(char out[PATH_MAX])
+bool saved_logins_find_path(const char *name, char out[PATH_MAX])
 {
 	const char *base = getenv("XDG_CONFIG_HOME"), *home = getenv("HOME");
 
 	if (base && base[0] == '/')
-		return snprintf(out, PATH_MAX, "%s/witan/logins", base) < PATH_MAX;
+		return snprintf(out, PATH_MAX, "%s/witan/%s", base, name) < PATH_MAX;
 	return home && home[0] &&
-	       snprintf(out, PATH_MAX, "%s/.config/witan/logins", home) < PATH_MAX;
+	       snprintf(out, PATH_MAX, "%s/.config/witan/%s", home, name) < PATH_MAX;
 }
 
 /* --- reading --- */
@@ -72,7 +73,8 @@ int saved_logins_load(struct saved_logins *out)
 	struct stat info;
 
 	*out = (struct saved_logins){0};
-	if (!find_path(path) || stat(path, &info) != 0 || info.st_uid != geteuid())
+	if (!saved_logins_find_path(FILE_NAME, path) || stat(path, &info) != 0 ||
+	    info.st_uid != geteuid())
 		return EXIT_OK;
 	if (info.st_mode & (S_IRWXG | S_IRWXO))
 		return fail(EXIT_CONFIG,
@@ -178,7 +180,7 @@ static int update(const struct remote_config *login, bool add)
 	struct saved_logins old;
 	struct stat info;
 
-	if (!find_path(path))
+	if (!saved_logins_find_path(FILE_NAME, path))
 		return fail(EXIT_CONFIG, "cannot save the login: set HOME or XDG_CONFIG_HOME");
 	if (stat(path, &info) == 0 && info.st_uid != geteuid())
 		return fail(EXIT_CONFIG, "cannot save the login: %s belongs to another user", path);

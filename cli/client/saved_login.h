@@ -12,6 +12,9 @@ struct saved_logins {
 	bool has_default; /* the first one applies to commands without an address */
 };
 
+/* The path of the logins file, or of one beside it. Returns false if the user has no home. */
+bool saved_logins_find_path(const char *name, char out[PATH_MAX]);
+
 /* These print their errors and return the exit code. */
 
 /* A missing file, or another user's (as under `sudo -E`), has no logins. Always call _fini(). */

@@ -10,6 +10,7 @@
 #include "cli/base/agent_socket.h"
 #include "cli/base/fail.h"
 #include "cli/base/options.h"
+#include "cli/client/known_schedulers.h"
 #include "cli/client/saved_login.h"
 #include "core/base/bytes_ops.h"
 
@@ -178,7 +179,16 @@ static int resolve_remote(const struct command *root, const struct target_flags 
 		return EXIT_OK;
 	}
 	int code = read_trust(flags, &out->remote);
-	return code == EXIT_OK ? read_credentials(root, logins, &out->remote) : code;
+
+	if (code == EXIT_OK)
+		code = read_credentials(root, logins, &out->remote);
+	/* --address is how a user asks one particular scheduler. It may have passed to another cluster, so
+	 * a login there learns afresh. */
+	if (flags->address)
+		out->remote.follows = root->scope == SCOPE_LOGIN;
+	else if (code == EXIT_OK)
+		known_schedulers_load(&out->remote);
+	return code;
 }
 
 int target_resolve(const struct command *root, const struct target_flags *flags, struct target *out)

@@ -6,8 +6,8 @@
 
 #define ACCESS_ROLES_HELP                                                                          \
 	"A viewer reads the cluster's state, an operator also runs jobs, and an admin manages "    \
-	"the cluster. Unless jobs are isolated, permission to run one implies access to the "      \
-	"node's keys."
+	"the cluster. Their jobs are isolated from a node's keys, unless they are linked to its "  \
+	"user's account, or job_isolation or job_user turns that off."
 
 extern const struct command_option access_role_options[]; /* --role */
 

@@ -394,12 +394,12 @@ static void configure(const void *context, struct config *config)
 	set_default(config, SETTING_in_process_worker, "yes");
 	/* Ctrl-C does not promise that the director will be back. */
 	set_default(config, SETTING_on_stop, "hand-over");
-	/* The dashboard has no user yet, and its usual port is often taken. */
-	set_default(config, SETTING_public_port, "0");
+	/* The dashboard has no user yet, and its usual port is often taken. The origin stays the
+	 * default, because a public_port of 0 from anywhere else turns HTTPS off for the cluster. */
+	if (config->origin[SETTING_public_port] == ORIGIN_DEFAULT)
+		config->public_port = 0;
 	/* A login session has no delegated cgroup, so no machine would take such a job. */
 	set_default(config, SETTING_require_cpu_limit, "no");
-	if (geteuid() == 0) /* user witan could not enter the data directory */
-		set_default(config, SETTING_job_user, "root");
 	if (setup->key.address[0])
 		set_default(config, SETTING_seeds, setup->key.address);
 }
@@ -493,6 +493,8 @@ static int prepare(struct setup *setup, const struct command_context *ctx)
 	if (code != EXIT_OK)
 		return code;
 	configure(setup, ctx->config);
+	snprintf(ctx->config->key_path, sizeof(ctx->config->key_path), "%s",
+		 key_file ? key_file : "");
 	char error[CONFIG_ERROR_MAX];
 
 	if (config_check(ctx->config, error) != OK)

@@ -10,6 +10,7 @@
 #include "cli/doctor/account_warnings.h"
 #include "cli/job/files/file_options.h"
 #include "cli/job/submit/idempotency_key.h"
+#include "cli/job/submit/level_check.h"
 #include "cli/job/submit/source.h"
 #include "cli/job/submit/submission.h"
 #include "core/base/must.h"
@@ -142,8 +143,9 @@ static int run_put(struct command_context *ctx)
 	if (code == EXIT_OK && calendar_put_request_encode(&request, &arguments) != OK)
 		code = fail(EXIT_USAGE, "the job file is not valid text, or is too long");
 	if (code == EXIT_OK)
-		code = client_call_or_fail(ctx->client, RPC_CALENDAR_PUT, buffer_bytes(&arguments),
-					   NULL);
+		code = level_check_call_or_fail(ctx->client, RPC_CALENDAR_PUT,
+						buffer_bytes(&arguments), request.record.text,
+						NULL);
 	return code;
 }
 

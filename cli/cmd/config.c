@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <unistd.h>
 
 #include "cli/base/agent_dir.h"
 #include "cli/base/settings.h"
@@ -11,6 +12,7 @@
 #include "cli/cmd/common.h"
 #include "cli/doctor/account_warnings.h"
 #include "cli/doctor/logind.h"
+#include "cli/setup/cluster_policy.h"
 #include "cli/setup/config_change.h"
 #include "cli/setup/install.h"
 #include "cli/setup/launcher_trust.h"
@@ -33,6 +35,8 @@ static int run_check(struct command_context *ctx)
 	int code = validate(ctx->config);
 
 	if (code == EXIT_OK)
+		code = cluster_policy_check_edits(ctx->config);
+	if (code == EXIT_OK)
 		printf("the configuration is good%s%s\n", path[0] ? ": " : "", path);
 	return code;
 }
@@ -45,6 +49,9 @@ static int run_show(struct command_context *ctx)
 
 	if (code != EXIT_OK)
 		return code;
+	if (cluster_policy_overlay(ctx->client, ctx->config) != EXIT_OK && isatty(STDERR_FILENO))
+		fail(EXIT_OK, "warning: the cluster's policy may differ from this: %s",
+		     ctx->client->error);
 	if (format == FORMAT_TABLE && option_is_set(ctx->line, "--origin"))
 		format = FORMAT_WIDE;
 	config_show(ctx->config, &listing);
@@ -91,17 +98,22 @@ static int check_reload(struct client *client, bool has_answered, int refusal_co
 }
 
 /* Send SIGHUP, as `systemctl reload` does, to the process behind the socket. Returns
- * `refusal_code` if that refuses its file. */
+ * `refusal_code` if that refuses its file. With EXIT_OK, a node that is down is no failure either. */
 static int reload(struct command_context *ctx, int refusal_code)
 {
 	struct ucred peer = {.pid = 0};
 	socklen_t len = sizeof(peer);
 	int code = validate(ctx->config);
 
-	if (code == EXIT_OK)
-		code = command_connect(ctx);
+	client_close(ctx->client);
 	if (code != EXIT_OK)
 		return code;
+	code = client_connect(ctx->client, ctx->config);
+	if (code == EXIT_UNAVAILABLE && refusal_code == EXIT_OK)
+		return fail(EXIT_OK, "warning: the change applies at the node's next start: %s",
+			    ctx->client->error);
+	if (code != EXIT_OK)
+		return fail(code, "%s", ctx->client->error);
 	if (getsockopt(ctx->client->fd, SOL_SOCKET, SO_PEERCRED, &peer, &len) < 0 || peer.pid <= 0)
 		return fail(EXIT_ERROR, "the node runs in another container: reload it there");
 	const bool has_answered = client_try(ctx->client, RPC_STATUS, id_none, RPC_NO_ARGUMENTS,
@@ -119,7 +131,10 @@ static int reload(struct command_context *ctx, int refusal_code)
 
 static int run_reload(struct command_context *ctx)
 {
-	return reload(ctx, EXIT_CONFIG);
+	const int code = reload(ctx, EXIT_CONFIG);
+
+	return code == EXIT_OK ? cluster_policy_await(ctx->client, ctx->config, &(struct policy){0})
+			       : code;
 }
 
 /* The setting is saved whatever this finds. A worker may not be allowed to read the listings. */
@@ -156,6 +171,7 @@ static int save_and_apply(struct command_context *ctx, struct config_change *cha
 	int code = EXIT_OK;
 	bool changed;
 
+	config_change_defer_signals();
 	if (config->origin[SETTING_job_account] == ORIGIN_FLAG ||
 	    config->origin[SETTING_hook_root] == ORIGIN_FLAG ||
 	    config->origin[SETTING_job_root] == ORIGIN_FLAG ||
@@ -165,7 +181,9 @@ static int save_and_apply(struct command_context *ctx, struct config_change *cha
 		code = install_configure(change->install, config, NULL, &changed);
 	if (code != EXIT_OK)
 		return code;
-	printf("saved in %s\n", change->install->config_path);
+	if (!change->has_reported_save)
+		printf("saved in %s\n", change->install->config_path);
+	change->has_reported_save = true;
 	(void)fflush(stdout);
 	if (config->origin[SETTING_job_account] == ORIGIN_FLAG &&
 	    config->job_account == JOB_ACCOUNT_SUBMITTER)
@@ -178,10 +196,125 @@ static int save_and_apply(struct command_context *ctx, struct config_change *cha
 	return EXIT_OK;
 }
 
+static int change_policy(struct command_context *ctx, const struct policy *changes, bool may_wait)
+{
+	const int code = cluster_policy_change(ctx->client, ctx->config, changes, may_wait);
+
+	if (code == EXIT_OK)
+		printf("set for the cluster: %s\n", policy_format(changes).s);
+	(void)fflush(stdout);
+	return code;
+}
+
+static int set_without_file(struct command_context *ctx, const struct policy *changes)
+{
+	const int code = change_policy(ctx, changes, true);
+
+	if (code != EXIT_OK)
+		return fail(code, "cannot change the cluster's policy: %s", ctx->client->error);
+	return cluster_policy_await(ctx->client, ctx->config, changes);
+}
+
+/* The node's part is whatever the node itself can fail with, which includes its HTTPS port. */
+enum part { PART_NODE, PART_CLUSTER };
+
+static enum part part_of(enum setting_id id)
+{
+	return policy_includes(id) && (config_setting(id)->flags & RELOAD) ? PART_CLUSTER
+									   : PART_NODE;
+}
+
+static bool has_part(const struct config *config, enum part part)
+{
+	for (enum setting_id id = 0; id < SETTING_COUNT; id++)
+		if (config->origin[id] == ORIGIN_FLAG && id != SETTING_config &&
+		    part_of(id) == part)
+			return true;
+	return false;
+}
+
+/* Only flags are saved, so those of the other part pass for lines of the file meanwhile. */
+static int save_and_apply_part(struct command_context *ctx, struct config_change *change,
+			       enum part part, bool needs_restart)
+{
+	struct config *config = ctx->config;
+	uint8_t origin[SETTING_COUNT];
+
+	if (!has_part(config, part))
+		return EXIT_OK;
+	memcpy(origin, config->origin, sizeof(origin));
+	for (enum setting_id id = 0; id < SETTING_COUNT; id++)
+		if (origin[id] == ORIGIN_FLAG && id != SETTING_config && part_of(id) != part)
+			config->origin[id] = ORIGIN_FILE;
+	const int code = save_and_apply(ctx, change, needs_restart);
+
+	memcpy(config->origin, origin, sizeof(origin));
+	client_close(ctx->client); /* the node may have restarted */
+	return code;
+}
+
+/* The file gets the settings even if the cluster is out of reach, as before a node's first start. */
+static int set_cluster_part(struct command_context *ctx, struct config_change *change,
+			    const struct policy *changes, bool may_wait)
+{
+	const char *saved_note =
+		has_part(ctx->config, PART_NODE) ? " (this node's own settings were saved)" : "";
+	const int answer = change_policy(ctx, changes, may_wait);
+
+	if (answer == EXIT_CONFIG)
+		return fail(answer, "cannot change the cluster's policy: %s%s", ctx->client->error,
+			    saved_note);
+	if (answer == EXIT_DENIED && cluster_policy_lacks(ctx->client, ctx->config, changes))
+		return fail(answer,
+			    "cannot change the cluster's policy here; run this command as root on "
+			    "a scheduler: %s%s",
+			    policy_format(changes).s, saved_note);
+	if (answer != EXIT_OK)
+		fail(EXIT_OK, "warning: the cluster's policy is not changed now: %s",
+		     ctx->client->error);
+	/* UPGRADE_FROM(0.6.0): its node refuses the request, and cannot reload these. */
+	const bool cannot_reload = answer == EXIT_USAGE || answer == EXIT_UNAVAILABLE;
+	int code = save_and_apply_part(ctx, change, PART_CLUSTER, cannot_reload);
+
+	if (code != EXIT_OK && answer != EXIT_OK)
+		return fail(code, "the cluster's policy was not changed: %s%s",
+			    policy_format(changes).s, saved_note);
+	if (code != EXIT_OK)
+		return fail(EXIT_OK,
+			    "warning: %s is in force regardless, because the cluster keeps it",
+			    policy_format(changes).s);
+	if (client_is_retryable(answer))
+		code = cluster_policy_check_pending(ctx->client, ctx->config, changes);
+	if (code != EXIT_OK)
+		return code;
+	return cluster_policy_await(ctx->client, ctx->config,
+				    answer == EXIT_OK ? changes : &(struct policy){0});
+}
+
+/* The node's part comes first, because it can be undone, and a shortened history cannot.
+ * The wait for a director comes before either, so that Ctrl-C can still cancel both. */
+static int set_with_file(struct command_context *ctx, struct config_change *change,
+			 const struct policy *changes, bool needs_restart)
+{
+	if (policy_is_empty(changes))
+		return save_and_apply(ctx, change, needs_restart);
+	const bool has_waited_in_vain = !cluster_policy_await_director(ctx->client, ctx->config);
+
+	config_change_defer_signals();
+	const int code = save_and_apply_part(ctx, change, PART_NODE, needs_restart);
+
+	if (code != EXIT_OK)
+		return fail(code, "the cluster's policy was not changed: %s",
+			    policy_format(changes).s);
+	/* A restart may have brought the director within reach. */
+	return set_cluster_part(ctx, change, changes, needs_restart || !has_waited_in_vain);
+}
+
 static int run_set(struct command_context *ctx)
 {
 	const struct config *config = ctx->config;
-	bool has_flag = false, needs_restart = false;
+	const struct policy changes = policy_of_config(config, ORIGIN_FLAG);
+	bool has_flag = false, has_node_setting = false, needs_restart = false;
 	struct config_change change;
 	struct install install;
 
@@ -189,28 +322,36 @@ static int run_set(struct command_context *ctx)
 		if (config->origin[id] != ORIGIN_FLAG || id == SETTING_config)
 			continue;
 		has_flag = true;
+		has_node_setting |= !policy_includes(id);
 		needs_restart |= !(config_setting(id)->flags & RELOAD);
 	}
+	if (agent_dir_is_selected(config) && has_flag && !has_node_setting)
+		return set_without_file(ctx, &changes);
 	if (agent_dir_is_selected(config))
 		return fail(EXIT_USAGE,
-			    "`witan agent` saves no settings; start it again with these "
+			    "`witan agent` saves no settings of its own; start it again with these "
 			    "flags, or name a file with --config");
 	if (!has_flag)
 		return fail(EXIT_USAGE, "give the settings to save as flags, such as --slots=8");
 	if (config->origin[SETTING_role] == ORIGIN_FLAG)
-		return fail(EXIT_USAGE, "to change the role, use `witan join --role`");
-	int code = install_locate(&install, config, NULL);
+		return fail(EXIT_USAGE, "to change the role, run `witan node leave --wait`, and "
+					"then `witan join --role`");
+	int code = cluster_policy_prepare(ctx->client, ctx->config, &changes);
 
+	if (code == EXIT_OK)
+		code = install_locate(&install, config, NULL);
 	if (code == EXIT_OK)
 		code = setting_files_check(&install, config);
 	if (code != EXIT_OK)
 		return code;
 	code = config_change_begin(&change, &install);
 	if (code == EXIT_OK)
-		code = save_and_apply(ctx, &change, needs_restart);
-	config_change_end(&change);
+		code = set_with_file(ctx, &change, &changes, needs_restart);
 	if (code == EXIT_OK)
 		warn_about_shared_settings(config);
+	if (code == EXIT_OK && config_change_is_interrupted())
+		fail(EXIT_OK, "interrupted too late to cancel; all settings were saved");
+	config_change_end(&change);
 	return code;
 }
 
@@ -235,8 +376,10 @@ static const struct command subcommands[] = {
 	{
 		.name = "check",
 		.summary = "Validate the configuration",
-		.description = "Reports the first error, with its file and line. Exits with 78 if "
-			       "there is one.",
+		.description =
+			"Reports the first error, with its file and line. Exits with 78 if "
+			"there is one. As root on a scheduler, also checks new values against "
+			"the cluster's policy.",
 		.examples = {"witan config check", "witan config check --slots=4"},
 		.run = run_check,
 	},
@@ -244,7 +387,8 @@ static const struct command subcommands[] = {
 		.name = "show",
 		.summary = "Print every setting and its value",
 		.description = "Shows the result of the file, the environment and the flags of "
-			       "this command; it does not query the running node. `-o wide` also "
+			       "this command, with the cluster's policy as the running node knows "
+			       "it. `-o wide` also "
 			       "shows which settings a reload can change.",
 		.options = {show_options, output_options},
 		.examples = {"witan config show --origin"},
@@ -253,10 +397,12 @@ static const struct command subcommands[] = {
 	{
 		.name = "set",
 		.summary = "Save settings in the configuration file, and apply them",
-		.description = "Saves the settings given as flags and reloads the local node. If "
-			       "one of them needs a restart, restarts its systemd unit instead; "
-			       "running jobs continue. If the node then does not work, restores "
-			       "the previous settings and exits with 78.",
+		.description =
+			"Saves the settings given as flags and reloads the local node. If "
+			"one of them needs a restart, restarts its systemd unit instead; "
+			"running jobs continue. If the node then does not work, restores "
+			"the previous settings and exits with 78. A setting of the cluster's "
+			"policy changes for all nodes, also under `witan agent`.",
 		.examples = {"sudo witan config set --in_process_worker=yes"},
 		.run = run_set,
 	},
@@ -267,7 +413,7 @@ static const struct command subcommands[] = {
 			"Validates the configuration, then signals the node as `systemctl reload` "
 			"does. The node's log lists what changed and what needs a restart. Exits "
 			"with 78 "
-			"if the node refuses its file.",
+			"if the node refuses its file, or the director an edit of the policy.",
 		.examples = {"sudo witan config reload"},
 		.run = run_reload,
 	},

@@ -7,14 +7,12 @@
 #include <fcntl.h>
 #include <limits.h>
 #include <poll.h>
-#include <sched.h>
 #include <signal.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
-#include <sys/mount.h>
 #include <sys/prctl.h>
 #include <sys/signalfd.h>
 #include <sys/stat.h>
@@ -65,7 +63,6 @@ struct dev_cluster {
 	struct config *config;
 	char program[PATH_MAX];
 	char dir[PATH_MAX];
-	char alias[32]; /* where the nodes see `dir`, if jobs could not reach that; else "" */
 	char seeds[NODES_MAX * 24];
 	struct dev_node nodes[NODES_MAX];
 	uint32_t scheduler_count, worker_count, node_count;
@@ -125,40 +122,6 @@ static int choose_directory(struct dev_cluster *d)
 			    "--data_dir",
 			    d->dir);
 	return EXIT_OK;
-}
-
-static bool is_searchable_by_all(const char *directory)
-{
-	char path[PATH_MAX];
-	struct stat st;
-
-	snprintf(path, sizeof(path), "%s", directory);
-	for (char *slash = strrchr(path, '/'); slash; *slash = '\0', slash = strrchr(path, '/'))
-		if (stat(path, &st) != 0 || !(st.st_mode & S_IXOTH))
-			return false;
-	return true;
-}
-
-/* An isolated job has to reach its HOME, which is below the cluster's directory. The directories
- * above that are not ours to open, so a mount that only the cluster sees bypasses them. */
-static int open_directory_to_jobs(struct dev_cluster *d)
-{
-	struct stat st;
-
-	if (geteuid() != 0 || d->config->job_isolation != ISOLATION_YES)
-		return EXIT_OK;
-	if (stat(d->dir, &st) != 0 || chmod(d->dir, (st.st_mode & 07777) | S_IXOTH) != 0)
-		return fail(EXIT_CONFIG, "cannot let jobs enter %s: %s", d->dir, strerror(errno));
-	if (is_searchable_by_all(d->dir))
-		return EXIT_OK;
-	snprintf(d->alias, sizeof(d->alias), "/tmp/witan-dev.XXXXXX");
-	if (unshare(CLONE_NEWNS) == 0 && mount("none", "/", NULL, MS_REC | MS_SLAVE, NULL) == 0 &&
-	    mkdtemp(d->alias) && mount(d->dir, d->alias, NULL, MS_BIND, NULL) == 0)
-		return EXIT_OK;
-	return fail(EXIT_CONFIG,
-		    "isolated jobs cannot reach %s, and mounting it elsewhere failed: %s; choose a "
-		    "--data_dir below directories that every user may enter",
-		    d->dir, strerror(errno));
 }
 
 static void build_path(const struct dev_cluster *d, const char *node, const char *file,
@@ -297,10 +260,7 @@ static void build_argv(const struct dev_cluster *d, const struct dev_node *node,
 	char path[PATH_MAX], number[16], value[4096];
 	uint32_t count = 0;
 
-	if (d->alias[0])
-		snprintf(path, sizeof(path), "%s/%s", d->alias, node->name);
-	else
-		build_path(d, node->name, "", path);
+	build_path(d, node->name, "", path);
 	snprintf(number, sizeof(number), "%u", node->port);
 	argv[count++] = strdup(d->program);
 	argv[count++] = strdup(node->role);
@@ -319,9 +279,6 @@ static void build_argv(const struct dev_cluster *d, const struct dev_node *node,
 	if (!file_exists(path))
 		build_path(d, "", "witan.conf", path);
 	argv[count++] = format_flag("config", path);
-	if (geteuid() == 0 && d->config->origin[SETTING_job_user] < ORIGIN_ENVIRONMENT)
-		/* Jobs run as the invoking user, even if that is root. */
-		argv[count++] = format_flag("job_user", "root");
 	if (d->config->origin[SETTING_require_cpu_limit] < ORIGIN_ENVIRONMENT)
 		/* A terminal has no delegated cgroup, so jobs with --cpu would never start. */
 		argv[count++] = format_flag("require_cpu_limit", "no");
@@ -668,13 +625,7 @@ static int run_dev(struct command_context *ctx)
 	if (code == EXIT_OK)
 		code = create_cluster(&d);
 	if (code == EXIT_OK)
-		code = open_directory_to_jobs(&d);
-	if (code == EXIT_OK)
 		code = run_cluster(&d);
-	if (d.alias[0]) {
-		umount2(d.alias, MNT_DETACH);
-		rmdir(d.alias);
-	}
 	return code;
 }
 

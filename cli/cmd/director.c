@@ -62,7 +62,7 @@ static int run_switch_over(struct command_context *ctx)
 
 static int run_confirm_loss(struct command_context *ctx)
 {
-	return recovery_confirm(ctx, RPC_CONFIRM_LOSS);
+	return recovery_confirm(ctx, RPC_CONFIRM_LOSS, option_is_set(ctx->line, "--force"));
 }
 
 static const struct command_option switch_over_options[] = {
@@ -73,6 +73,11 @@ static const struct command_option switch_over_options[] = {
 	 .max_len = NAME_MAX_LEN},
 	{.name = "--wait", .help = "First wait for the jobs on the director's own worker to end"},
 	{.name = "--force", .help = "Switch even while such jobs are running; they continue"},
+	{0},
+};
+
+static const struct command_option confirm_loss_options[] = {
+	{.name = "--force", .help = "Continue even if that drops jobs which a running node has"},
 	{0},
 };
 
@@ -93,13 +98,13 @@ static const struct command subcommands[] = {
 		.description = "Run this on a surviving scheduler and name every voter that does "
 			       "not respond. It shows what may be lost, asks for confirmation, and "
 			       "continues without those voters. If they are in fact running in "
-			       "another partition, the result is a split brain.",
+			       "another partition, the jobs that they accept there are dropped.",
 		.arguments = {{.name = "NODE",
 			       .help = "A lost voter; see `witan director`",
 			       .kind = VALUE_MEMBER,
 			       .max_len = NAME_MAX_LEN,
 			       .max_count = STORE_REPLICAS_MAX}},
-		.options = {yes_options},
+		.options = {confirm_loss_options, yes_options},
 		.examples = {"witan director confirm-loss s2 w1"},
 		.run = run_confirm_loss,
 	},

@@ -99,15 +99,32 @@ static int build_submission(struct exec *exec, const struct command_line *line)
 
 /* --- selecting workers --- */
 
+static bool cannot_isolate(const struct table *plan, uint32_t row)
+{
+	return column_read(plan, row, &worker_columns[CANDIDATE_CANNOT_ISOLATE]).number != 0;
+}
+
 static bool matches_constraints(const struct table *plan, uint32_t row)
 {
-	return table_get(plan, row, worker_columns[CANDIDATE_FITS].name).number != 0;
+	return table_get(plan, row, worker_columns[CANDIDATE_FITS].name).number != 0 ||
+	       cannot_isolate(plan, row);
 }
 
 static bool takes_the_job(const struct table *plan, uint32_t row)
 {
+	if (cannot_isolate(plan, row))
+		return false;
 	return worker_row_accepts_jobs(plan, row) ||
 	       column_read(plan, row, &worker_columns[CANDIDATE_TAKES_ADMIN_EXEC]).number != 0;
+}
+
+/* For a worker that does not take the job. */
+static struct table_string obstacle_of(const struct table *plan, uint32_t row)
+{
+	const enum worker_column column =
+		cannot_isolate(plan, row) ? CANDIDATE_REASON : WORKER_STATE_TEXT;
+
+	return table_string(plan, row, &worker_columns[column]);
 }
 
 static void add_task(struct exec *exec, const struct table *plan, uint32_t row)
@@ -115,7 +132,6 @@ static void add_task(struct exec *exec, const struct table *plan, uint32_t row)
 	struct exec_result *result = &exec->results[exec->task_count];
 	struct exec_task *task = &exec->tasks[exec->task_count++];
 	const struct id node = column_read_id(plan, row, &worker_columns[CANDIDATE_ID]);
-	char state[sizeof(result->reason)];
 
 	table_text(plan, row, worker_columns[CANDIDATE_NAME].name, result->name,
 		   sizeof(result->name));
@@ -123,8 +139,7 @@ static void add_task(struct exec *exec, const struct table *plan, uint32_t row)
 	if (id_is_none(node))
 		exec_task_fail(task, "the worker has no id");
 	else if (!takes_the_job(plan, row))
-		exec_task_fail(task, table_text(plan, row, worker_columns[WORKER_STATE_TEXT].name,
-						state, sizeof(state)));
+		exec_task_fail(task, obstacle_of(plan, row).s);
 	else if (!worker_row_accepts_jobs(plan, row))
 		fail(EXIT_OK, "warning: also running on %s (%s); leave it out with --on 'node!=%s'",
 		     result->name, table_string(plan, row, &worker_columns[WORKER_STATE_TEXT]).s,
@@ -239,9 +254,7 @@ static void check_queued_task(const struct exec *exec, struct exec_task *task,
 	if (row == table->row_count) {
 		exec_task_cancel(task, "gone");
 	} else if (!takes_the_job(table, row)) {
-		exec_task_cancel(task,
-				 table_text(table, row, worker_columns[WORKER_STATE_TEXT].name,
-					    reason, sizeof(reason)));
+		exec_task_cancel(task, obstacle_of(table, row).s);
 	} else if (task->wait_reported && is_blocked(table, row) && has_timed_out(exec)) {
 		exec_task_cancel(task, "not started within the timeout");
 	} else if (!task->wait_reported) {
@@ -480,9 +493,9 @@ const struct command exec_command = {
 	.summary = "Run a command once on every matching worker",
 	.description = "Each output line is prefixed with the worker's name. A busy worker runs "
 		       "the command ahead of other jobs as soon as a slot is free. A worker that "
-		       "is unreachable or accepts no jobs counts as failed; one that was shut "
-		       "down or replaced is skipped. Exits with 0 only if the command succeeds "
-		       "everywhere.",
+		       "is unreachable, accepts no jobs or cannot isolate this one counts as "
+		       "failed; one that was shut down or replaced is skipped. Exits with 0 only "
+		       "if the command succeeds everywhere.",
 	.options = {options, json_output_options},
 	.examples = {"witan exec -- uname -r", "witan exec --timeout 30s -o json -- df -h /"},
 	.takes_job_command = true,

@@ -23,31 +23,73 @@
 
 #define DIRECTOR_WAIT_MS 20000
 
-static int generate_keys(const struct install *install, const char *cluster, bool secure,
-			 struct credentials *out)
+static int check_database(const struct command_context *ctx, const struct keyring *keyring)
 {
-	struct identity identity = {0};
-	struct keyring keyring;
-	const int code = secure ? install_create_identity(install, &identity) : EXIT_OK;
+	if (option_is_set(ctx->line, "--no-start"))
+		return EXIT_OK;
+	return database_setup_prepare(ctx->config, keyring, DATABASE_SETUP_CREATE);
+}
 
-	if (code != EXIT_OK)
-		return code;
-	key_files_generate_keyring(cluster, &keyring);
-	if (secure)
-		must_ok(credentials_create(out, keyring.cluster, keyring.keys[0].secret,
-					   identity.public_key, clock_wall_us() / 1000000));
-	else
-		credentials_from_keyring(out, &keyring);
-	keyring_wipe(&keyring);
-	identity_wipe(&identity);
+/* New credentials would take precedence over the keyring of the node that uses the directory, also
+ * if that keyring is beside another configuration file. */
+static int check_data_dir_unused(const struct install *install)
+{
+	static const char *const signs_of_use[] = {"keyring", "node/boot"};
+	char path[PATH_MAX + NAME_MAX];
+
+	for (size_t i = 0; i < sizeof(signs_of_use) / sizeof(*signs_of_use); i++) {
+		snprintf(path, sizeof(path), "%s/%s", install->data_dir, signs_of_use[i]);
+		if (file_exists(path))
+			return fail(
+				EXIT_CONFIG,
+				"%s belongs to a node of an existing cluster; to create a new "
+				"cluster, choose another --data_dir, or stop that node and move "
+				"the directory away",
+				install->data_dir);
+	}
 	return EXIT_OK;
 }
 
-/* Running the command again keeps the cluster, if it is the one asked for. */
-static int check_existing(const struct install *install, const struct credentials *existing,
-			  const char *cluster, bool secure)
+static int install_new_credentials(const struct install *install, const struct keyring *keyring,
+				   struct credentials *out)
 {
+	struct identity identity = {0};
+	int code = install_create_identity(install, &identity);
+
+	if (code == EXIT_OK) {
+		must_ok(credentials_create(out, keyring->cluster, keyring->keys[0].secret,
+					   identity.public_key, clock_wall_us() / 1000000));
+		code = install_save_credentials(install, out, true);
+	}
+	identity_wipe(&identity);
+	return code;
+}
+
+/* Writes nothing until the database has been checked. */
+static int create_cluster(const struct command_context *ctx, const struct install *install,
+			  struct credentials *out)
+{
+	struct keyring keyring;
+
+	key_files_generate_keyring(option_value(ctx->line, "--cluster"), &keyring);
+	int code = check_database(ctx, &keyring);
+
+	if (code == EXIT_OK && option_is_set(ctx->line, "--shared-key")) {
+		credentials_from_keyring(out, &keyring);
+		code = install_create_files(install, &keyring, true);
+	} else if (code == EXIT_OK) {
+		code = install_new_credentials(install, &keyring, out);
+	}
+	keyring_wipe(&keyring);
+	return code;
+}
+
+static int check_existing(const struct command_context *ctx, const struct install *install,
+			  const struct credentials *existing)
+{
+	const char *cluster = option_value(ctx->line, "--cluster");
 	const char *name = existing->keyring.cluster;
+	const bool is_secure = trust_has_ca(&existing->trust);
 
 	if (!file_exists(install->founder_path))
 		return fail(EXIT_CONFIG,
@@ -56,32 +98,32 @@ static int check_existing(const struct install *install, const struct credential
 			    name);
 	if (cluster && strcmp(cluster, name) != 0)
 		return fail(EXIT_CONFIG, "this machine has already created cluster \"%s\"", name);
-	if (secure && !trust_has_ca(&existing->trust))
+	if (!is_secure && option_is_set(ctx->line, "--secure"))
 		return fail(EXIT_CONFIG,
 			    "this machine has already created cluster \"%s\" in shared-key mode; "
 			    "`witan secure` converts it",
 			    name);
+	if (is_secure && option_is_set(ctx->line, "--shared-key"))
+		return fail(EXIT_CONFIG,
+			    "this machine's cluster \"%s\" is in secure mode, which is permanent; "
+			    "leave out --shared-key",
+			    name);
 	return EXIT_OK;
 }
 
-static int install_keys(const struct command_context *ctx, const struct install *install,
-			const char *existing_dir, struct credentials *out)
+/* Running the command again keeps the cluster and its mode, if it is the one asked for. */
+static int keep_cluster(const struct command_context *ctx, const struct install *install,
+			const char *data_dir, struct credentials *out)
 {
-	const char *cluster = option_value(ctx->line, "--cluster");
-	const bool secure = option_is_set(ctx->line, "--secure");
-	int code = existing_dir
-			   ? key_files_load_credentials_or_report(ctx->config, existing_dir, out)
-			   : generate_keys(install, cluster, secure, out);
+	int code = key_files_load_credentials_or_report(ctx->config, data_dir, out);
 
-	if (code == EXIT_OK && existing_dir)
-		code = check_existing(install, out, cluster, secure);
-	if (code == EXIT_OK && !option_is_set(ctx->line, "--no-start"))
-		code = database_setup_prepare(ctx->config, &out->keyring, DATABASE_SETUP_CREATE);
-	if (code != EXIT_OK)
-		return code;
-	if (!trust_has_ca(&out->trust))
-		return install_create_files(install, &out->keyring, true);
-	return existing_dir ? EXIT_OK : install_save_credentials(install, out, true);
+	if (code == EXIT_OK)
+		code = check_existing(ctx, install, out);
+	if (code == EXIT_OK)
+		code = check_database(ctx, &out->keyring);
+	if (code == EXIT_OK && !trust_has_ca(&out->trust))
+		code = install_create_files(install, &out->keyring, true);
+	return code;
 }
 
 /* Stores the director's name in `context`. */
@@ -93,13 +135,14 @@ static bool has_director(void *context, struct bytes status)
 	       name[0];
 }
 
-static int print_cluster(const struct config *config, const char *cluster, bool started)
+static int print_cluster(const struct config *config, const char *cluster, bool started,
+			 bool is_new)
 {
 	char name[NAME_MAX_LEN + 1] = "";
 	struct addr addr;
 
 	if (!started) {
-		printf("cluster \"%s\" created. ", cluster);
+		printf("cluster \"%s\" %s. ", cluster, is_new ? "created" : "already exists");
 		return EXIT_OK;
 	}
 	int code = install_wait_for_status(config, has_director, name, DIRECTOR_WAIT_MS);
@@ -135,11 +178,8 @@ static void print_invite(const struct invite *invite)
 	char text[INVITE_TEXT_MAX];
 
 	must_ok(invite_format(invite, text));
-	if (invite->is_secure)
-		printf("On more machines, within an hour, run `sudo witan join -` and paste:\n%s\n",
-		       text);
-	else
-		printf("More machines:  sudo witan join %s\n", text);
+	printf("On more machines, %srun `sudo witan join -` and paste:\n%s\n",
+	       invite->is_secure ? "within an hour, " : "", text);
 	if (isatty(STDOUT_FILENO))
 		fputs("The invite is a secret: anyone who has it can join.\n", stderr);
 	sodium_memzero(text, sizeof(text));
@@ -154,7 +194,7 @@ static int print_result(const struct config *config, const struct credentials *c
 	int code = install_add_own_address(config, &invite);
 
 	if (code == EXIT_OK)
-		code = print_cluster(config, credentials->keyring.cluster, started);
+		code = print_cluster(config, credentials->keyring.cluster, started, is_new);
 	if (code == EXIT_OK && invite.is_secure && !is_new) /* the first invite may have expired */
 		puts("To add a machine, run `sudo witan invite`, or `sudo witan invite --role "
 		     "scheduler`.");
@@ -181,10 +221,13 @@ static int run_init(struct command_context *ctx)
 	const char *role = ctx->line->root->role;
 	const char *cluster = option_value(ctx->line, "--cluster");
 	const bool start = !option_is_set(ctx->line, "--no-start");
+	const bool shared_key = option_is_set(ctx->line, "--shared-key");
 	struct credentials credentials = {0};
 	struct install install;
 	bool changed = false, trust_changed = false;
 
+	if (shared_key && option_is_set(ctx->line, "--secure"))
+		return fail(EXIT_USAGE, "give either --secure or --shared-key");
 	if (key_files_check_cluster_name(cluster) != EXIT_OK)
 		return EXIT_USAGE;
 	int code = install_locate(&install, config, role);
@@ -193,18 +236,22 @@ static int run_init(struct command_context *ctx)
 	const char *existing_dir = install_find_membership(&install, config);
 
 	key_files_forbid_core_dumps();
-	code = launcher_trust_check_mode(config,
-					 existing_dir || option_is_set(ctx->line, "--secure"));
+	code = launcher_trust_check_mode(config, existing_dir || !shared_key);
+	if (code == EXIT_OK && !existing_dir)
+		code = check_data_dir_unused(&install);
 	if (code == EXIT_OK && !existing_dir)
 		code = check_port(&install, config, start);
 	if (code == EXIT_OK)
-		code = install_keys(ctx, &install, existing_dir, &credentials);
+		code = existing_dir ? keep_cluster(ctx, &install, existing_dir, &credentials)
+				    : create_cluster(ctx, &install, &credentials);
 	if (code == EXIT_OK)
 		code = launcher_trust_install(&install, config,
 					      existing_dir ? NULL : credentials.trust.ca_key,
 					      &trust_changed);
 	if (code == EXIT_OK)
 		code = install_configure(&install, config, role, &changed);
+	if (code == EXIT_OK)
+		code = install_disable_former_role(&install, role);
 	if (code == EXIT_OK && start)
 		code = install_start(&install, config, role, changed || trust_changed);
 	if (code == EXIT_OK)
@@ -215,12 +262,13 @@ static int run_init(struct command_context *ctx)
 }
 
 static const struct command_option options[] = {
-	{.name = "--secure", .help = "Use node certificates, limited invites and isolated jobs"},
 	{.name = "--cluster",
 	 .value = "NAME",
 	 .help = "Name of the cluster (default: the host name and a random suffix)"},
 	{.name = "--no-start",
 	 .help = "Write the keys and configuration, but do not start the node"},
+	{.name = "--secure", .help = "Use node certificates and limited invites (the default)"},
+	{.name = "--shared-key", .help = "Give all nodes one permanent key that grants every role"},
 	{0},
 };
 
@@ -228,16 +276,15 @@ const struct command init_command = {
 	.name = "init",
 	.summary = "Create a cluster with this machine as its first scheduler",
 	.description =
-		"Generates the cluster key, starts scheduler.service and prints the invite for "
-		"`witan join`. The invite is a secret. Settings given as flags are saved in the "
-		"configuration file. Running it again keeps the existing cluster.\n"
-		"Without --secure, all nodes share one key that grants every role. To try a "
-		"cluster "
-		"without root or a service, use `witan agent`.\n"
+		"Creates a secure cluster, starts scheduler.service and prints the invite for "
+		"`witan join` as its last line. The invite is a secret. Settings given as flags "
+		"are saved in the configuration file. Running it again keeps the existing cluster "
+		"and its mode.\n"
+		"To try a cluster without root or a service, use `witan agent`.\n"
 		"With an external store, first checks the database and creates a missing DynamoDB "
 		"table, unless --no-start is given.",
 	.options = {options},
-	.examples = {"sudo witan init --secure --cluster production"},
+	.examples = {"sudo witan init --cluster production"},
 	.settings = SETTINGS_SETUP,
 	.role = "scheduler",
 	.run = run_init,

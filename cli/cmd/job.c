@@ -14,6 +14,7 @@
 #include "cli/job/bulk_action.h"
 #include "cli/job/files/directory_fetch.h"
 #include "cli/job/files/download.h"
+#include "cli/job/files/transfer_meter.h"
 #include "cli/job/files/upload.h"
 #include "cli/job/follow/wait.h"
 #include "cli/job/set_warning.h"
@@ -60,6 +61,11 @@ static int run_job_listing(struct command_context *ctx)
 
 /* --- upload, fetch and wait --- */
 
+static const struct command_option upload_options[] = {
+	{.name = "--quiet", .help = "Do not show the progress"},
+	{0},
+};
+
 static int run_upload(struct command_context *ctx)
 {
 	AUTO_BUFFER paths = BUFFER_INIT(FRAME_MAX);
@@ -68,6 +74,8 @@ static int run_upload(struct command_context *ctx)
 	for (const char **path = ctx->line->arguments; *path; path++)
 		if (buffer_append(&paths, bytes_of(*path, strlen(*path) + 1)) != OK)
 			return fail(EXIT_USAGE, "there are too many paths; name their directory");
+	if (option_is_set(ctx->line, "--quiet"))
+		transfer_meter_hide_all();
 	const int code = upload_paths(ctx->client, ".", buffer_bytes(&paths), false, &id);
 
 	if (code == EXIT_OK)
@@ -443,6 +451,7 @@ static const struct command subcommands[] = {
 			       .help = "A file or directory, as for `witan run --upload`",
 			       .kind = VALUE_FILE,
 			       .max_count = UNLIMITED}},
+		.options = {upload_options},
 		.examples = {"witan job upload ."},
 		.run = run_upload,
 	},

@@ -32,12 +32,11 @@
 #include "core/proto/node_columns.h"
 #include "core/proto/node_info.h"
 #include "core/proto/status_values.h"
+#include "sched/state/schema_version.h"
 
 #define CONNECT_TIMEOUT_MS  5000
 #define DISCOVERY_ONLY_MS   20000u /* a joined node sends beacons up to 15 s apart */
 #define ELECTION_TIMEOUT_MS 20000
-/* New machines become schedulers until there are this many, enough to survive the loss of one. */
-#define SCHEDULERS_WANTED 3u
 
 struct join {
 	struct config *config;
@@ -53,7 +52,10 @@ struct join {
 	uint64_t schedulers;
 	uint32_t failover_schedulers; /* how many a failover needs */
 	const char *role;
-	bool has_keyring; /* this machine has joined before */
+	bool is_spare;               /* a worker that may be called up as a scheduler */
+	bool by_arrival;             /* nobody has chosen the role of this new machine */
+	bool has_keyring;            /* this machine has joined before */
+	char existing_dir[PATH_MAX]; /* its data directory from then */
 };
 
 /* --- the invite --- */
@@ -127,6 +129,7 @@ static int check_existing_keyring(struct join *join)
 	if (code == EXIT_OK)
 		code = check_same_cluster(join, &existing, data_dir);
 	credentials_wipe(&existing);
+	snprintf(join->existing_dir, sizeof(join->existing_dir), "%s", data_dir);
 	return code;
 }
 
@@ -301,7 +304,7 @@ static int choose_address(struct join *join, bool start)
 
 static struct cluster_store query_store(const struct join *join)
 {
-	struct cluster_store store;
+	struct cluster_store store = {0};
 
 	if (!join->invite.is_secure)
 		return cluster_store_query(&join->invite.ring, join->contact);
@@ -309,17 +312,58 @@ static struct cluster_store query_store(const struct join *join)
 	return store;
 }
 
-/* A scheduler needs the settings of the cluster's store, which an invite does not carry. */
-static int choose_role(struct join *join)
+/* Whether this new machine is a spare if the cluster has enough schedulers. */
+static bool decide_on_spare(const struct join *join)
 {
-	const uint8_t chosen = chosen_role(join);
+	const struct config *config = join->config;
+
+	/* A spare whose data directory was deleted still has this role in its file. */
+	const bool was_spare = config->origin[SETTING_role] == ORIGIN_FILE &&
+			       config->role == ROLE_WORKER && join->invite.roles == ROLE_SCHEDULER;
+
+	if (join->has_keyring || (config->origin[SETTING_role] != ORIGIN_DEFAULT && !was_spare) ||
+	    config->in_process_worker == IN_PROCESS_NO || config->store != CONFIG_STORE_EMBEDDED)
+		return false;
+	if (join->invite.is_secure)
+		return (join->invite.roles & ROLE_SCHEDULER) && join->enrol.info.takes_spares;
+	const struct cluster_store store = query_store(join);
+
+	if (cluster_store_differs(&store, config))
+		return false;
+	/* Below that level, its own settings would become the policy once it is the director. */
+	if (store.level >= SCHEMA_SPARES)
+		return true;
+	printf("joining as a plain worker, not as a spare: %s\n",
+	       store.name[0] ? "the cluster's upgrade is not finished"
+			     : "no scheduler has answered");
+	return false;
+}
+
+static bool has_enough_schedulers(const struct join *join)
+{
+	if (join->invite.roles == ROLE_SCHEDULER && join->schedulers < join->config->voters)
+		return false;
+	return join->schedulers >= SCHEDULERS_WANTED;
+}
+
+static bool stays_spare(const struct join *join)
+{
+	if (join->invite.is_secure && !(join->invite.roles & ROLE_SCHEDULER))
+		return false;
+	return join->has_keyring && join->config->origin[SETTING_role] != ORIGIN_FLAG &&
+	       join->config->role == ROLE_WORKER && install_is_spare(&join->install);
+}
+
+/* A scheduler needs the settings of the cluster's store, which an invite does not carry. */
+static int choose_fixed_role(struct join *join, uint8_t chosen)
+{
 	const char *wrong_role =
 		join->invite.is_secure ? invite_check_role(join->invite.roles, chosen) : NULL;
 
 	if (wrong_role)
 		return fail(EXIT_DENIED, "%s", wrong_role);
-	join->role = chosen == ROLE_MEMBER ? "member" : "worker";
-	join->failover_schedulers = SCHEDULERS_WANTED;
+	if (chosen == ROLE_MEMBER)
+		join->role = "member";
 	if (chosen ? !(chosen & ROLE_SCHEDULER) : join->schedulers >= SCHEDULERS_WANTED)
 		return EXIT_OK;
 	const struct cluster_store store = query_store(join);
@@ -343,7 +387,50 @@ static int choose_role(struct join *join)
 	return EXIT_OK;
 }
 
-/* Waits out an election. */
+static int choose_role(struct join *join)
+{
+	const uint8_t chosen = chosen_role(join);
+
+	join->role = "worker";
+	join->failover_schedulers = SCHEDULERS_WANTED;
+	join->by_arrival = !chosen && !join->has_keyring;
+	if (has_enough_schedulers(join))
+		join->is_spare = decide_on_spare(join);
+	else if (join->invite.is_secure)
+		join->enrol.or_spare = decide_on_spare(join);
+	join->is_spare |= stays_spare(join);
+	return join->is_spare ? EXIT_OK : choose_fixed_role(join, chosen);
+}
+
+static int locate_role(struct join *join)
+{
+	const int code = override_setting(join->config, SETTING_role, join->role);
+
+	return code == EXIT_OK ? install_locate(&join->install, join->config, join->role) : code;
+}
+
+/* The role for which this machine needs keys. */
+static uint8_t trusted_role(const struct join *join)
+{
+	return join->is_spare ? ROLE_SCHEDULER : (uint8_t)join->config->role;
+}
+
+/* From scheduler to spare, or else to worker. The data directory may depend on the role. */
+static int take_next_role(struct join *join)
+{
+	const struct install refused = join->install;
+
+	join->role = "worker";
+	join->is_spare = join->enrol.or_spare;
+	join->enrol.or_spare = false;
+	const int code = locate_role(join);
+
+	if (code == EXIT_OK && strcmp(refused.data_dir, join->install.data_dir) != 0)
+		install_remove_identity(&refused);
+	return code;
+}
+
+/* Waits out an election. Only the director knows which places the invite still has. */
 static int request_credentials(struct join *join, struct credentials *out)
 {
 	struct retry retry = retry_within(RETRY_PROGRESS, ELECTION_TIMEOUT_MS);
@@ -353,10 +440,16 @@ static int request_credentials(struct join *join, struct credentials *out)
 	if (code != EXIT_OK)
 		return code;
 	do
-		code = enrol_request(&join->enrol, &identity, (uint8_t)join->config->role, out);
+		code = enrol_request(&join->enrol, &identity, trusted_role(join), out);
 	while (client_is_retryable(code) && retry_wait(&retry));
 	identity_wipe(&identity);
 	join->contact = join->enrol.scheduler;
+	/* A node that has only lost its credentials keeps its role and its key. */
+	if (code == EXIT_DENIED && join->by_arrival && trusted_role(join) == ROLE_SCHEDULER &&
+	    !install_has_replica(&join->install)) {
+		code = take_next_role(join);
+		return code == EXIT_OK ? request_credentials(join, out) : code;
+	}
 	return code == EXIT_OK ? code : fail(code, "%s", join->search.error);
 }
 
@@ -369,7 +462,7 @@ static bool load_current_credentials(const struct join *join, struct credentials
 
 	if (key_files_load_credentials(join->config, join->install.data_dir, out, error, &fix) !=
 		    EXIT_OK ||
-	    !trust_grants_roles(&out->trust.certificate, join->config->role) ||
+	    !trust_grants_roles(&out->trust.certificate, trusted_role(join)) ||
 	    remote_open(&remote, &out->keyring, join->own_addr, join->contact,
 			CONNECT_TIMEOUT_MS) != CONNECT_OK)
 		return false;
@@ -387,15 +480,14 @@ static int check_releases(const struct join *join)
 	return EXIT_OK;
 }
 
-static int install_keys(struct join *join, bool start, bool *enrolled)
+static int install_keys(struct join *join, bool start, bool *needs_restart)
 {
 	struct credentials credentials = {0};
+	const bool enrols = join->invite.is_secure && !load_current_credentials(join, &credentials);
+	int code = EXIT_OK;
 
-	*enrolled = join->invite.is_secure && !load_current_credentials(join, &credentials);
-	int code =
-		key_files_refuse_demotion(&credentials, join->config->role, join->install.data_dir);
-
-	if (code == EXIT_OK && *enrolled)
+	*needs_restart = enrols;
+	if (enrols)
 		code = request_credentials(join, &credentials);
 	if (join->invite.is_secure)
 		join->invite.ring = credentials.keyring;
@@ -404,7 +496,9 @@ static int install_keys(struct join *join, bool start, bool *enrolled)
 	if (code == EXIT_OK && start && !strcmp(join->role, "scheduler"))
 		code = database_setup_prepare(join->config, &join->invite.ring,
 					      DATABASE_SETUP_JOIN);
-	if (code == EXIT_OK && *enrolled)
+	if (code == EXIT_OK)
+		code = install_set_spare(&join->install, join->is_spare, needs_restart);
+	if (code == EXIT_OK && enrols)
 		code = install_save_credentials(&join->install, &credentials, false);
 	else if (code == EXIT_OK && !join->invite.is_secure)
 		code = install_create_files(&join->install, &join->invite.ring, false);
@@ -412,14 +506,43 @@ static int install_keys(struct join *join, bool start, bool *enrolled)
 	return code;
 }
 
+static int refuse_demotion_in(const struct join *join, const char *data_dir)
+{
+	struct credentials credentials = {0};
+
+	if (!key_files_has_credentials(data_dir))
+		return EXIT_OK;
+	int code = key_files_load_credentials_or_report(join->config, data_dir, &credentials);
+
+	if (code == EXIT_OK)
+		code = key_files_refuse_demotion(&credentials, trusted_role(join), data_dir);
+	credentials_wipe(&credentials);
+	return code;
+}
+
+/* A scheduler that was once a worker has a data directory for each role. */
+static int refuse_demotion(const struct join *join)
+{
+	struct install scheduler;
+
+	if (!join->has_keyring || (trusted_role(join) & ROLE_SCHEDULER))
+		return EXIT_OK;
+	int code = refuse_demotion_in(join, join->existing_dir);
+
+	if (code == EXIT_OK)
+		code = install_locate(&scheduler, join->config, "scheduler");
+	return code == EXIT_OK ? refuse_demotion_in(join, scheduler.data_dir) : code;
+}
+
 static int install_node(struct join *join, bool start)
 {
-	char error[CONFIG_ERROR_MAX];
-	bool changed = false, enrolled = false;
+	bool changed = false, needs_restart = false;
+	int code = locate_role(join);
 
-	if (config_set(join->config, "role", join->role, ORIGIN_FLAG, error) != OK)
-		return fail(EXIT_CONFIG, "%s", error);
-	int code = install_locate(&join->install, join->config, join->role);
+	if (code == EXIT_OK)
+		code = refuse_demotion(join);
+	if (code == EXIT_OK && join->has_keyring)
+		code = install_refuse_running_role(&join->install, join->role);
 	if (code == EXIT_OK)
 		code = add_invite_seeds(join);
 	if (code == EXIT_OK)
@@ -429,14 +552,17 @@ static int install_node(struct join *join, bool start)
 	if (code == EXIT_OK)
 		code = launcher_trust_check_mode(join->config, join->invite.is_secure);
 	if (code == EXIT_OK)
-		code = install_keys(join, start, &enrolled);
+		code = install_keys(join, start, &needs_restart);
 	if (code == EXIT_OK)
 		code = launcher_trust_install(&join->install, join->config, join->invite.ca_key,
-					      &enrolled);
+					      &needs_restart);
 	if (code == EXIT_OK)
 		code = install_configure(&join->install, join->config, join->role, &changed);
+	if (code == EXIT_OK)
+		code = install_disable_former_role(&join->install, join->role);
 	if (code == EXIT_OK && start)
-		code = install_start(&join->install, join->config, join->role, changed || enrolled);
+		code = install_start(&join->install, join->config, join->role,
+				     changed || needs_restart);
 	return code;
 }
 
@@ -474,6 +600,10 @@ static void explain_worker_role(const struct join *join)
 	fputs("This machine is a worker. Schedulers take no jobs while the cluster has one. To "
 	      "keep them working, run on each:\n  " FIX_SCHEDULERS_RUN_JOBS "\n",
 	      stderr);
+	if (join->is_spare)
+		fputs("It is also a spare: it has a scheduler's keys, and replaces one that is "
+		      "gone.\n",
+		      stderr);
 	if (join->invite.roles == ROLE_WORKER && join->schedulers < join->failover_schedulers)
 		fputs("A worker is no standby. To add one, use `sudo witan invite --role "
 		      "scheduler`.\n",
@@ -526,19 +656,20 @@ const struct command join_command = {
 	.description =
 		"Contacts the cluster, saves its key and any settings given as flags, "
 		"starts the node and checks the ports in both directions. The first three "
-		"machines become schedulers, and later ones workers, unless the invite is "
-		"for one role. With --role member, the machine runs no jobs and never votes. "
+		"machines become schedulers, and later ones workers. A worker whose invite lets it "
+		"schedule is a spare, and replaces a scheduler that is gone. --role fixes the "
+		"role. With --role member, the machine runs no jobs and never votes. "
 		"With an external "
 		"store, only a machine that is given its settings can become a scheduler.",
 	.arguments =
 		{{.name = "INVITE",
-		  .help = "As printed by `witan init` or `witan invite`, or - to read it from "
-			  "stdin, which keeps it out of logs; with --seeds or on the same LAN, the "
+		  .help = "Use - to paste the invite or read it from stdin, which keeps it out of "
+			  "logs and the process list. With --seeds or on the same LAN, its "
 			  "@ADDRESS part can be left out",
 		  .kind = VALUE_FILE}},
 	.options = {options},
 	.examples = {"sudo witan join -", "sudo witan join - --join_drained=yes",
-		     "sudo witan join wi2-...@10.0.0.1 --role worker --labels=disk=ssd"},
+		     "sudo witan join - --role worker --labels=disk=ssd"},
 	.settings = SETTINGS_SETUP,
 	.run = run_join,
 };

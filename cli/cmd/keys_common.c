@@ -210,7 +210,8 @@ int keys_run_revoke(struct command_context *ctx)
 	if (code != EXIT_OK)
 		return code;
 	const uint32_t matches = find_node(&nodes, text, &row);
-	const bool is_scheduler = keys_cell_is(&nodes, row, KEYS_NODE_ROLE, "scheduler");
+	const bool has_ca = keys_cell_is(&nodes, row, KEYS_NODE_ROLE, "scheduler") ||
+			    keys_cell_is(&nodes, row, KEYS_NODE_ROLE, "spare");
 	const bool is_secure = keys_cell_is(&nodes, 0, KEYS_MODE, KEYS_MODE_SECURE);
 	struct id id = row_id(encoded, row, keys_columns[KEYS_NODE_ID].name);
 
@@ -228,8 +229,8 @@ int keys_run_revoke(struct command_context *ctx)
 		code = keys_change(ctx, KEYS_REVOKE, id);
 	if (code == EXIT_OK)
 		printf("revoked %s %s\n", name, id_text(id).s);
-	if (code == EXIT_OK && is_scheduler)
-		fputs("warning: a scheduler's disk holds the cluster's CA; wipe it, or if it was "
+	if (code == EXIT_OK && has_ca)
+		fputs("warning: that node's disk holds the cluster's CA; wipe it, or if it was "
 		      "compromised, create a new cluster\n",
 		      stderr);
 	return code;

@@ -6,6 +6,7 @@
 #include <time.h>
 
 #include "cli/client/watch.h"
+#include "cli/job/submit/level_check.h"
 #include "cli/job/submit/parse_time.h"
 #include "cli/view/job_list_view.h"
 #include "cli/view/node_views.h"
@@ -146,13 +147,20 @@ int command_print_listing(struct command_context *ctx, struct printed_listing li
 		       : render_listing(listing.encoded, ctx->format, false);
 }
 
+static int fail_to_read(struct client *c, const struct pages *pages, int code)
+{
+	if (pages->method == RPC_PLAN)
+		level_check_explain_job(c, code, pages->arguments);
+	return fail(code, "%s", c->error);
+}
+
 static int print_table(struct command_context *ctx, struct pages *pages, uint32_t header_columns)
 {
 	struct bytes listing;
 	int code = pages_read_all(pages, ctx->client, &listing);
 
 	if (code != EXIT_OK)
-		return fail(code, "%s", ctx->client->error);
+		return fail_to_read(ctx->client, pages, code);
 	code = command_print_listing(ctx, (struct printed_listing){pages->method, listing,
 								   header_columns,
 								   .is_cut = pages->has_more});
@@ -173,7 +181,7 @@ static int print_stream(struct command_context *ctx, struct pages *pages)
 		int code = pages_next(pages, ctx->client, &page);
 
 		if (code != EXIT_OK)
-			return fail(code, "%s", ctx->client->error);
+			return fail_to_read(ctx->client, pages, code);
 		if (ctx->format == FORMAT_JSON)
 			render_json_part(&page, printed, pages->done);
 		else

@@ -559,7 +559,7 @@ static const struct command subcommands[] = {
 		.description =
 			"A worker exits after its last job, or at the deadline.\n"
 			"Stopping the director pauses scheduling: the role is held for it until it "
-			"returns, hold_timeout_s passes, or `witan director switch-over` moves it. "
+			"returns or hold_timeout_s passes (10 s by default). "
 			"Use --hand-over or the on_stop setting to avoid that.",
 		.options = {deadline_options, shutdown_options, stop_options},
 		.examples = {"witan node stop --hand-over --deadline 10m --wait"},

@@ -91,15 +91,16 @@ static void print_jobs(const struct held_results *results)
 }
 
 /* Returns EXIT_ERROR if there are any, unless `advice` is NULL: then it is only a warning. */
-static int report_results(const struct held_results *results, const char *advice)
+static int report_with_verb(const struct held_results *results, const char *verb,
+			    const char *advice)
 {
 	const size_t count = held_results_count(results);
 	const int code = advice ? EXIT_ERROR : EXIT_OK;
 
 	if (count == 0)
 		return EXIT_OK;
-	fail(code, "%s%s holds the only copy of %zu %s%s%s",
-	     advice ? "" : "warning: ", results->name, held_results_total(results),
+	fail(code, "%s%s %s the only copy of %zu %s%s%s", advice ? "" : "warning: ", results->name,
+	     verb, held_results_total(results),
 	     held_results_have_inputs(results) ? "needed file(s)" : "unfetched job result(s)",
 	     results->bytes ? ", " : "",
 	     results->bytes ? resources_memory_text(results->bytes).s : "");
@@ -107,6 +108,11 @@ static int report_results(const struct held_results *results, const char *advice
 	if (advice)
 		fprintf(stderr, "%s\n", advice);
 	return code;
+}
+
+static int report_results(const struct held_results *results, const char *advice)
+{
+	return report_with_verb(results, "holds", advice);
 }
 
 void node_results_check_removal(struct client *c, const struct worker_admin_request *removal,
@@ -119,7 +125,9 @@ void node_results_check_removal(struct client *c, const struct worker_admin_requ
 		return;
 	*node = results.worker;
 	if (removal->force)
-		(void)report_results(&results, NULL);
+		(void)report_with_verb(
+			&results, held_results_have_stored_files(&results) ? "may hold" : "holds",
+			NULL);
 }
 
 /* Returns at once if the worker cannot be asked. Hooks have a timeout. */

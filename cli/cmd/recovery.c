@@ -37,9 +37,9 @@ static bool read_yes(void)
 	return fgets(line, sizeof(line), stdin) && !strcmp(line, "yes\n");
 }
 
-int recovery_confirm(struct command_context *ctx, enum rpc_method method)
+int recovery_confirm(struct command_context *ctx, enum rpc_method method, bool force)
 {
-	struct recovery_request request = {.name_count = ctx->line->argument_count};
+	struct recovery_request request = {.name_count = ctx->line->argument_count, .force = force};
 
 	must(request.name_count <= STORE_REPLICAS_MAX);
 	for (uint32_t i = 0; i < request.name_count; i++)

@@ -8,4 +8,4 @@
 
 /* Run RPC_CONFIRM_LOSS or RPC_RETIRE with the command's arguments as the names. Prints any error
  * and returns the exit code. */
-int recovery_confirm(struct command_context *ctx, enum rpc_method method);
+int recovery_confirm(struct command_context *ctx, enum rpc_method method, bool force);

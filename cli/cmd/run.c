@@ -18,6 +18,7 @@
 #include "cli/session/input_sender.h"
 #include "cli/session/open.h"
 #include "cli/session/terminal_job.h"
+#include "sched/job/spec/always_spec.h"
 
 /* On failure, c->error has the reason. */
 static bool cancel_job(struct client *c, struct id job)
@@ -392,6 +393,9 @@ static int run_job(struct command_context *ctx)
 		ctx->input_key = &address.key;
 	}
 	code = command_prepare_submission(ctx, &submission);
+	submission.is_followed = true;
+	if (code == EXIT_OK && submission.is_always) /* Ctrl-C could cancel a job that ran before */
+		code = fail(EXIT_USAGE, ERROR_ALWAYS_IN_RUN);
 	if (code == EXIT_OK)
 		code = sweep_open(&sweep, ctx->line, &submission);
 	if (code == EXIT_OK)

@@ -7,8 +7,9 @@
 #include "core/proto/node_columns.h"
 
 #define ISOLATION_NOTICE                                                                           \
-	"Under the systemd units, queued jobs, services and calendar entries will be isolated "    \
-	"too: they fail if they need --user, the node's socket or its user's files."
+	"Local users' queued jobs, services and calendar entries will be isolated too: all under " \
+	"the systemd units, and elsewhere all but those of root and the node's own user. They "    \
+	"fail if they need --user, the node's socket or its user's files."
 
 /* A worker's socket would lose the right to follow the conversion. */
 static int require_scheduler(struct command_context *ctx)
@@ -36,7 +37,7 @@ static int confirm(struct command_context *ctx, struct bytes listing)
 		return code;
 	return prompt_confirm("These nodes will get certificates for the roles shown, and the "
 			      "shared key will stop working. This cannot be undone.\n"
-			      "Running jobs stay unisolated and could read the new keys; drain "
+			      "Jobs that run unisolated now could read the new keys; drain "
 			      "their nodes first unless you trust them.\n" ISOLATION_NOTICE);
 }
 

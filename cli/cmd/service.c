@@ -4,6 +4,7 @@
 #include "cli/cmd/commands.h"
 #include "cli/cmd/common.h"
 #include "cli/job/files/file_options.h"
+#include "cli/job/submit/level_check.h"
 #include "cli/job/submit/source.h"
 #include "core/base/text.h"
 #include "sched/api/services.h"
@@ -30,7 +31,8 @@ static int call_service(struct command_context *ctx, enum rpc_method method, con
 	if (code == EXIT_OK && service_request_encode(&request, &arguments) != OK)
 		code = fail(EXIT_USAGE, "the job file is not valid text, or is too long");
 	if (code == EXIT_OK)
-		code = client_call_or_fail(ctx->client, method, buffer_bytes(&arguments), body);
+		code = level_check_call_or_fail(ctx->client, method, buffer_bytes(&arguments),
+						request.text, body);
 	return code;
 }
 

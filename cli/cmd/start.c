@@ -39,6 +39,7 @@
 #include "net/uv/stream.h"
 #include "sched/keeper/os/delegation.h"
 #include "sched/os/file_owner.h"
+#include "sched/store/embedded/embedded.h"
 
 struct agent {
 	struct log_queue *log;
@@ -53,7 +54,7 @@ struct agent {
 	struct identity *identity;
 	const struct loop_options *options;
 	struct network_search search;
-	uint32_t interrupted_jobs; /* unfinished when Ctrl-C stopped the node */
+	struct unfinished_jobs interrupted_jobs; /* when Ctrl-C stopped the node */
 };
 
 static void write_log(void *context, enum log_level level, uint64_t wall_us, const char *fields,
@@ -112,10 +113,20 @@ static void offer_gpus(struct agent *agent, struct config *config)
 		write_log(agent, LOG_LEVEL_WARN, clock_wall_us(), "", problem);
 }
 
+/* User witan could not enter the data directory of `witan agent` or `witan dev`. The origin stays the
+ * default, because a job_user that an admin has set turns isolation off. */
+static void set_default_job_user(const struct agent *agent, struct config *config)
+{
+	if (geteuid() == 0 && config->origin[SETTING_job_user] == ORIGIN_DEFAULT &&
+	    (agent->start->agent.is_automatic || node_starter_find(config) == STARTER_DEV))
+		snprintf(config->job_user, sizeof(config->job_user), "root");
+}
+
 static void configure(const struct agent *agent, struct config *config)
 {
 	if (agent->start->configure)
 		agent->start->configure(agent->start->context, config);
+	set_default_job_user(agent, config);
 }
 
 static bool reload(void *context, uint64_t wall_us)
@@ -195,7 +206,8 @@ static int check_certificate(const struct loop_options *options)
 			    "this node has a %s's certificate; to make it a %s, run "
 			    "`witan join --role %s` with an invite for that role",
 			    node_role_name(certificate->roles), role, role);
-	if (key_files_refuse_demotion(credentials, options->roles, options->root) != EXIT_OK)
+	if (!options->agent.is_spare &&
+	    key_files_refuse_demotion(credentials, options->roles, options->root) != EXIT_OK)
 		return EXIT_CONFIG;
 	if (memcmp(certificate->key, key, sizeof(certificate->key)) == 0)
 		return EXIT_OK;
@@ -238,21 +250,31 @@ static int prepare_data_dir(const char *data_dir, char root[PATH_MAX])
 		    data_dir, strerror(errno), hint);
 }
 
+static bool has_file(const char *root, const char *name)
+{
+	char path[PATH_MAX + NAME_MAX];
+
+	snprintf(path, sizeof(path), "%s/%s", root, name);
+	return file_exists(path);
+}
+
 /* The cluster would keep waiting for the vote and the jobs of the node's former role. */
 static int check_member_data_dir(const struct config *config, const char *root)
 {
-	static const char *const folders[] = {"store", "spool"};
-	char path[PATH_MAX + 8];
+	if (config->role == ROLE_MEMBER && (has_file(root, "store") || has_file(root, "spool")))
+		return fail(EXIT_CONFIG,
+			    "%s belongs to a worker or scheduler; run `witan node leave` in "
+			    "that role, and give the member-only node another data_dir",
+			    root);
+	return EXIT_OK;
+}
 
-	for (size_t i = 0; config->role == ROLE_MEMBER && i < 2; i++) {
-		snprintf(path, sizeof(path), "%s/%s", root, folders[i]);
-		if (file_exists(path))
-			return fail(
-				EXIT_CONFIG,
-				"%s belongs to a worker or scheduler; run `witan node leave` in "
-				"that role, and give the member-only node another data_dir",
-				root);
-	}
+static int check_spare_store(const struct loop_options *options)
+{
+	if (options->agent.is_called_up && options->config->store != CONFIG_STORE_EMBEDDED)
+		return fail(EXIT_CONFIG,
+			    "this scheduler is a spare, which cannot use an external store; run "
+			    "`witan join --role scheduler` here, with a new invite");
 	return EXIT_OK;
 }
 
@@ -281,9 +303,9 @@ static bool search_networks(void *context, bool has_joined)
 	return true;
 }
 
-static void record_interruption(void *context, uint32_t unfinished_jobs)
+static void record_interruption(void *context, struct unfinished_jobs jobs)
 {
-	((struct agent *)context)->interrupted_jobs = unfinished_jobs;
+	((struct agent *)context)->interrupted_jobs = jobs;
 }
 
 static void record_settings(void *context, const char *root)
@@ -295,26 +317,33 @@ static void record_settings(void *context, const char *root)
 		agent_machine_record(root, agent->address.current.name);
 }
 
-static void set_role(struct loop_options *options)
+/* A promoted node starts as a scheduler while it still has WORKER_MARKER_FILE. */
+static void set_role(struct agent *agent, struct loop_options *options, bool is_promoted)
 {
-	const struct config *config = options->config;
+	struct config *config = agent->config;
 
-	options->roles = (uint8_t)config->role;
-	options->serve_https = (config->role & ROLE_SCHEDULER) && config->public_port != 0;
+	if (options->agent.is_spare)
+		options->agent.is_called_up =
+			is_promoted || !has_file(options->root, WORKER_MARKER_FILE);
+	else if (is_promoted)
+		config->role = ROLE_SCHEDULER;
+	options->roles = options->agent.is_called_up ? ROLE_SCHEDULER : (uint8_t)config->role;
+	options->serve_https = (options->roles & ROLE_SCHEDULER) != 0;
 }
 
-/* A promoted agent that cannot start, as when a scheduler's port is taken, goes on as a worker.
+/* A promoted node that cannot start, as when a scheduler's port is taken, goes on as a worker.
  * Returns whether it does. */
 static bool undo_promotion(struct agent *agent, struct loop_options *options, int code)
 {
 	if (code != EXIT_ERROR && code != EXIT_CONFIG)
 		return false;
 	configure(agent, agent->config);
-	if (agent->config->role != ROLE_WORKER)
+	set_role(agent, options, false);
+	if (options->roles != ROLE_WORKER)
 		return false;
 	options->agent.has_failed_promotion = true;
 	write_log(agent, LOG_LEVEL_WARN, clock_wall_us(), "",
-		  "cannot run as a scheduler; staying a worker until this agent is restarted");
+		  "cannot run as a scheduler; staying a worker until this node is restarted");
 	return true;
 }
 
@@ -335,9 +364,7 @@ static int run_with_restarts(struct agent *agent, struct loop_options *options)
 			return code;
 		is_promoted = code == EXIT_PROMOTED;
 		configure(agent, agent->config);
-		if (is_promoted)
-			agent->config->role = ROLE_SCHEDULER;
-		set_role(options);
+		set_role(agent, options, is_promoted);
 		options->self_restarted = addr_equal(options->addr, agent->address.current.addr);
 		if (options->self_restarted)
 			continue;
@@ -369,7 +396,7 @@ static int finish_in_background(struct agent *agent, struct loop_options *option
 	options->log_queue = agent->log;
 	options->on_interrupted = NULL;
 	configure(agent, agent->config);
-	set_role(options);
+	set_role(agent, options, false);
 	return run_with_restarts(agent, options);
 }
 
@@ -390,7 +417,9 @@ static int run_as_agent(struct agent *agent, struct loop_options *options)
 		write_log(agent, LOG_LEVEL_WARN, clock_wall_us(), "",
 			  "the agent in the background has stopped; correct this and start `witan "
 			  "agent` again, or its jobs count as lost");
-	return agent->interrupted_jobs > 0 ? finish_in_background(agent, options, code) : code;
+	if (unfinished_jobs_count(agent->interrupted_jobs) == 0)
+		return code;
+	return finish_in_background(agent, options, code);
 }
 
 static int check_upgrade(struct agent *agent, const struct loop_options *options)
@@ -445,6 +474,7 @@ int start_node(struct command_context *ctx, const struct start_options *start)
 
 	if (config_check(config, error) != OK)
 		return fail(EXIT_CONFIG, "%s", error);
+	set_default_job_user(&agent, config);
 	if (config->role != ROLE_MEMBER && check_job_user(config->job_user) != EXIT_OK)
 		return EXIT_CONFIG;
 	set_default_name(config);
@@ -495,8 +525,11 @@ int start_node(struct command_context *ctx, const struct start_options *start)
 	};
 	agent.identity = &identity;
 	agent.options = &options;
-	set_role(&options);
-	if (address_wait(config, agent.log, &agent.address.current, &code))
+	options.agent.is_spare = !start->agent.is_automatic && config->role == ROLE_WORKER &&
+				 has_file(root, SPARE_FILE);
+	set_role(&agent, &options, false);
+	code = check_spare_store(&options);
+	if (code == EXIT_OK && address_wait(config, agent.log, &agent.address.current, &code))
 		code = enrol_and_run(&agent, &options, must_enrol);
 	close_logs(&agent);
 	network_search_end(&agent.search);

@@ -1,6 +1,7 @@
 /* `witan status`: a summary of the local node, and the cluster's problems. */
 #include <stdio.h>
 
+#include "cli/client/arguments.h"
 #include "cli/client/problem_reader.h"
 #include "cli/cmd/commands.h"
 #include "cli/cmd/common.h"
@@ -12,6 +13,7 @@
 #include "core/base/must.h"
 #include "core/proto/node_columns.h"
 #include "core/proto/status_values.h"
+#include "sched/api/holders.h"
 #include "sched/api/problem_listing.h"
 #include "sched/proto/messages/self_test.h"
 
@@ -83,12 +85,21 @@ static void print_view(struct command_context *ctx, const struct table *status,
 				  !bytes_equal(read_cell(status, STATUS_HEALTH).text,
 					       bytes_str(health_level_name(HEALTH_UNAVAILABLE)));
 	struct bytes body;
+	AUTO_BUFFER stats_body = BUFFER_INIT(FRAME_MAX); /* the next call overwrites `body` */
 	AUTO_TABLE stats = {0};
+	AUTO_TABLE holders = {0};
 
 	if (has_director && client_try(ctx->client, RPC_JOB_STATS, id_none, RPC_NO_ARGUMENTS,
-				       ROLE_TIMEOUT_MS, &body) == EXIT_OK)
-		stats = table_decode_or_empty(body);
-	view_status(&ctx->screen, &(struct status_view){status, &stats, problems});
+				       ROLE_TIMEOUT_MS, &body) == EXIT_OK) {
+		must_ok(buffer_append(&stats_body, body));
+		stats = table_decode_or_empty(buffer_bytes(&stats_body));
+	}
+	if (stats.row_count > 0 &&
+	    client_try(ctx->client, RPC_HOLDERS, id_none,
+		       ARGUMENTS(holders_query_encode, &(struct holders_query){0}), ROLE_TIMEOUT_MS,
+		       &body) == EXIT_OK)
+		holders = table_decode_or_empty(body);
+	view_status(&ctx->screen, &(struct status_view){status, &stats, problems, &holders});
 }
 
 static void print_with_problems(struct command_context *ctx, const struct table *status)

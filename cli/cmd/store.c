@@ -147,7 +147,7 @@ static int run_retire(struct command_context *ctx)
 	if (code != EXIT_OK)
 		return code;
 	putchar('\n');
-	return recovery_confirm(ctx, RPC_RETIRE);
+	return recovery_confirm(ctx, RPC_RETIRE, false);
 }
 
 static const struct command_option backup_options[] = {
@@ -230,6 +230,19 @@ static const struct command subcommands[] = {
 		.examples = {"sudo witan store salvage --check", "sudo witan store salvage"},
 		.scope = SCOPE_LOCAL,
 		.run = store_salvage_run,
+	},
+	{
+		.name = "dropped",
+		.summary = "List the jobs that a confirmed loss has dropped",
+		.description =
+			"Run this on a running node that has the problem `state-dropped`. It "
+			"reads the state that the node has set aside, and lists the jobs in it "
+			"that the cluster does not know or has not cancelled, and those with "
+			"`always` "
+			"that need a higher fence. It changes nothing.",
+		.examples = {"sudo witan store dropped"},
+		.scope = SCOPE_LOCAL,
+		.run = store_dropped_run,
 	},
 	{
 		.name = "migrate",

@@ -7,7 +7,6 @@
 #include <libgen.h>
 #include <limits.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -15,6 +14,7 @@
 #include "cli/base/retry.h"
 #include "cli/client/arguments.h"
 #include "cli/store_copy/backup_files.h"
+#include "cli/store_copy/partial_backup.h"
 #include "core/base/must.h"
 #include "core/os/fd.h"
 #include "sched/api/backup.h"
@@ -157,16 +157,17 @@ int store_backup_run(struct command_context *ctx)
 	/* The rename would replace a device or a link, instead of writing to it. */
 	if (!strcmp(d.path, "-") || (lstat(d.path, &st) == 0 && !S_ISREG(st.st_mode)))
 		return fail(EXIT_USAGE, "cannot write a backup to %s: not a regular file", d.path);
-	if ((size_t)snprintf(temp, sizeof(temp), "%s.part-XXXXXX", d.path) >= sizeof(temp))
+	if ((size_t)snprintf(temp, sizeof(temp), "%s" PARTIAL_BACKUP_SUFFIX, d.path) >=
+	    sizeof(temp))
 		return fail(EXIT_USAGE, "the file name is too long");
 	int code = command_connect(ctx);
 	if (code != EXIT_OK)
 		return code;
 	d.client->interrupted = prompt_catch_interrupts();
-	int fd = mkostemp(temp, O_CLOEXEC); /* mode 0600 */
+	AUTO_FD fd = partial_backup_create(temp);
 	if (fd < 0)
 		return fail_write(d.path);
-	d.file = fdopen(fd, "w");
+	d.file = fdopen(fcntl(fd, F_DUPFD_CLOEXEC, 0), "w");
 	must(d.file);
 	d.next.with_files = d.next.lists_all = !option_is_set(ctx->line, "--without-files");
 	buffer_init(&d.file_list, SIZE_MAX / 2);

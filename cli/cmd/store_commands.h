@@ -12,5 +12,6 @@ int store_init_run(struct command_context *ctx);
 int store_backup_run(struct command_context *ctx);
 int store_restore_run(struct command_context *ctx);
 int store_salvage_run(struct command_context *ctx);
+int store_dropped_run(struct command_context *ctx);
 int store_migrate_run(struct command_context *ctx);
 int store_export_run(struct command_context *ctx); /* in store_migrate.c */

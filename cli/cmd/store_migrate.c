@@ -61,7 +61,7 @@ struct migration {
 
 static int load_keyring(struct migration *m)
 {
-	int code = install_locate(&m->install, m->config, "scheduler");
+	int code = install_locate_scheduler(&m->install, m->config);
 
 	if (code == EXIT_OK)
 		code = key_files_load_credentials_or_report(m->config, m->install.data_dir,
@@ -102,6 +102,10 @@ static int open_both(struct migration *m)
 {
 	int code = load_keyring(m);
 
+	if (code == EXIT_OK && install_is_called_up(&m->install))
+		return fail(EXIT_CONFIG,
+			    "this scheduler is a spare, which cannot use an external store; add "
+			    "one with `witan join --role scheduler`, and migrate there");
 	if (code == EXIT_OK && m->to == CONFIG_STORE_EMBEDDED && !m->check)
 		code = install_prepare_restore(&m->install);
 	if (code == EXIT_OK)

@@ -239,6 +239,11 @@ static int restore_embedded(struct restore *r, const struct command_context *ctx
 		       "add the others with `witan invite` and `witan join`.\n",
 		       r->install.data_dir, r->target->identity.epoch.generation,
 		       r->install.has_systemd ? " (`systemctl enable --now scheduler`)" : "");
+	/* As in the settings of a spare. Commands would look for the keys in a worker's directory. */
+	if (code == EXIT_OK && !r->key_file && ctx->config->origin[SETTING_role] == ORIGIN_FILE &&
+	    ctx->config->role != ROLE_SCHEDULER)
+		fprintf(stderr, "warning: first set `role = scheduler` in %s\n",
+			r->install.config_path);
 	return code;
 }
 

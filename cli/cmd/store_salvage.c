@@ -289,7 +289,7 @@ int store_salvage_run(struct command_context *ctx)
 {
 	struct salvage *s = must_calloc(1, sizeof(*s));
 
-	int code = install_locate(&s->install, ctx->config, "scheduler");
+	int code = install_locate_scheduler(&s->install, ctx->config);
 
 	if (code == EXIT_OK)
 		code = key_files_load_credentials_or_report(ctx->config, s->install.data_dir,

@@ -1,9 +1,11 @@
 /* `witan submit`: queue a job without waiting for it. */
 #include <stdio.h>
+#include <string.h>
 
 #include "cli/cmd/commands.h"
 #include "cli/cmd/common.h"
 #include "cli/job/submit/submit_options.h"
+#include "core/base/text.h"
 
 static int run_submit(struct command_context *ctx)
 {
@@ -12,9 +14,9 @@ static int run_submit(struct command_context *ctx)
 	bool has_results;
 	struct id job;
 
-	if (is_json && option_is_set(ctx->line, "--check"))
-		return fail(EXIT_USAGE, "--check has no JSON output");
-	if (option_is_set(ctx->line, "--check"))
+	if (is_json && option_is_set(ctx->line, "--validate"))
+		return fail(EXIT_USAGE, "validating a job file has no JSON output");
+	if (option_is_set(ctx->line, "--validate"))
 		return submit_options_check_file(ctx->line);
 	int code = command_prepare_submission(ctx, &submission);
 
@@ -28,8 +30,34 @@ static int run_submit(struct command_context *ctx)
 	return code;
 }
 
+static bool has_command_or_image(char *const *argv)
+{
+	for (; *argv; argv++) {
+		if (strcmp(*argv, "--") == 0)
+			return argv[1] != NULL;
+		if (strcmp(*argv, "--image") == 0 || text_has_prefix(*argv, "--image="))
+			return true;
+	}
+	return false;
+}
+
+/* `--check COMMAND` is an attribute, but `--check FILE.job` validates. No line can mean both, because
+ * a job file goes with no command, image or attribute. */
+static char *respell_check(char *const *argv, int i)
+{
+	static char validate[] = "--validate";
+
+	if (strcmp(argv[i], "--check") != 0)
+		return argv[i];
+	const bool has_value = argv[i + 1] && strcmp(argv[i + 1], "--") != 0;
+
+	return has_value && has_command_or_image(argv) ? argv[i] : validate;
+}
+
 static const struct command_option options[] = {
-	{.name = "--check", .help = "Only validate the job file; needs no running node"},
+	{.name = "--validate",
+	 .help = "Only validate the job file; needs no running node. With a job file, --check "
+		 "means the same"},
 	{0},
 };
 
@@ -46,7 +74,8 @@ const struct command submit_command = {
 		     "witan submit --upload fit.py --download model.bin -- python3 fit.py",
 		     "witan submit --array 1-4 -- sh -c 'echo part $WITAN_INDEX'",
 		     "witan submit --at +10m -- date",
-		     "printf '[job]\\nrun = hostname\\n' | witan submit --check -"},
+		     "printf '[job]\\nrun = hostname\\n' | witan submit --validate -"},
 	.takes_job_command = true,
+	.respell = respell_check,
 	.run = run_submit,
 };

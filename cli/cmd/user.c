@@ -8,6 +8,7 @@
 #include "cli/cmd/access_common.h"
 #include "cli/cmd/accounts.h"
 #include "cli/cmd/commands.h"
+#include "cli/cmd/user_leftovers.h"
 #include "core/base/text.h"
 #include "sched/api/user_removal.h"
 
@@ -58,16 +59,15 @@ static int run_change(struct command_context *ctx)
 static int print_removal(const char *name, struct bytes body)
 {
 	struct user_removal removal;
-	uint32_t unfinished = 0;
 
 	if (user_removal_decode(body, &removal) != OK)
 		return fail_bad_response();
+	const uint32_t unfinished = removal_count_unfinished(removal.items);
+
 	printf("Removed user %s\n", name);
 	for (struct removal_item item; removal_item_next(&removal.items, &item);) {
 		text_sanitize(item.name, false);
 		puts(removal_item_text(&item).message);
-		unfinished += item.finding == REMOVAL_ENTRY_UNFINISHED ||
-			      item.finding == REMOVAL_INVITE_UNFINISHED;
 	}
 	fflush(stdout);
 	text_sanitize(removal.note, false);
@@ -98,6 +98,11 @@ static int run_remove(struct command_context *ctx)
 			   ARGUMENTS(access_request_encode, &request), FORWARD_TIMEOUT_MS, &body);
 	if (code != EXIT_OK)
 		return fail(code, "%s", ctx->client->error);
+	/* UPGRADE_FROM(0.6.0): delete this branch; only its director sends an empty response. */
+	if (body.len == 0) {
+		printf("Removed user %s\n", request.name);
+		return user_leftovers_report(ctx->client, request.name);
+	}
 	return print_removal(request.name, body);
 }
 

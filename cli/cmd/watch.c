@@ -8,6 +8,7 @@
 #include "cli/cmd/listing.h"
 #include "cli/cmd/member_options.h"
 #include "cli/watcher/handler.h"
+#include "cli/watcher/holder_watcher.h"
 #include "cli/watcher/job_watcher.h"
 #include "cli/watcher/json_input.h"
 #include "cli/watcher/member_feed.h"
@@ -214,11 +215,12 @@ static int watch_members(struct command_context *ctx, const struct handler *hand
 			  .json.with_director = option_is_set(line, "--director")};
 
 	if (ctx->client->remote)
-		return fail(EXIT_USAGE,
-			    "without --jobs or --problems, `witan watch` acts only on the machine "
-			    "where it runs, "
-			    "but a remote cluster is selected; run it on the node itself, or use "
-			    "`--address local` for this machine");
+		return fail(
+			EXIT_USAGE,
+			"without --jobs, --problems or --holder, `witan watch` acts only on the "
+			"machine where it runs, "
+			"but a remote cluster is selected; run it on the node itself, or use "
+			"`--address local` for this machine");
 	if (is_serf && (w.json.with_director || option_is_set(line, "--state")))
 		return fail(EXIT_USAGE, "%s cannot be combined with --director or --state",
 			    with_events ? "--serf-events" : "--serf");
@@ -257,7 +259,7 @@ static const struct command_option job_filter_options[] = {
 	{.name = "--user",
 	 .alias = "--owner",
 	 .value = "USER",
-	 .help = "With --jobs: select the jobs of this user, token or uid",
+	 .help = "With --jobs or --holder: select the jobs of this user, token or uid",
 	 .max_len = NAME_MAX_LEN},
 	{.name = "--name",
 	 .value = "NAME",
@@ -279,6 +281,10 @@ static const struct command_option job_filter_options[] = {
 static const struct command_option options[] = {
 	{.name = "--jobs", .help = "Watch jobs instead of members"},
 	{.name = "--problems", .help = "Watch the list of problems instead of members"},
+	{.name = "--holder",
+	 .value = "NAME",
+	 .help = "Watch where your --always job of this name runs, or that of --user",
+	 .max_len = NAME_MAX_LEN},
 	{.name = "--settle",
 	 .value = "DURATION",
 	 .help = "How long a starting agent may take to find the members (default: 30s); with "
@@ -392,6 +398,37 @@ static const char *first_set(const struct command_line *line, const struct comma
 	return table->name;
 }
 
+/* An option that a holder's watcher does not take, or NULL. */
+static const char *find_option_beside_holder(const struct command_line *line)
+{
+	static const char *const others[] = {"--jobs",       "--problems", "--settle",
+					     "--state-file", "--event",    "--name",
+					     "--kind",       "--calendar", "--mail"};
+
+	for (size_t i = 0; i < sizeof(others) / sizeof(*others); i++)
+		if (option_is_set(line, others[i]))
+			return others[i];
+	return NULL;
+}
+
+static int watch_holder(struct command_context *ctx, struct handler *handler,
+			const char *member_option)
+{
+	const char *other = member_option ? member_option : find_option_beside_holder(ctx->line);
+	struct holders_query query = {0};
+
+	if (other)
+		return fail(EXIT_USAGE, "%s cannot be combined with --holder", other);
+	option_copy(ctx->line, "--holder", query.name, sizeof(query.name));
+	option_copy(ctx->line, "--user", query.owner, sizeof(query.owner));
+	if (!query.name[0])
+		return fail(EXIT_USAGE, "--holder needs the name of a job");
+	const int code = check_handler(handler);
+
+	return code == EXIT_OK ? holder_watcher_run(ctx->client, ctx->config, &query, handler)
+			       : code;
+}
+
 static int run_watch(struct command_context *ctx)
 {
 	const struct command_line *line = ctx->line;
@@ -409,6 +446,8 @@ static int run_watch(struct command_context *ctx)
 		return fail(EXIT_ERROR, "cannot set up signal handling: %s", strerror(errno));
 	if (!for_members)
 		for_members = first_set(line, member_watch_options);
+	if (option_is_set(line, "--holder"))
+		return watch_holder(ctx, &handler, for_members);
 	if (option_is_set(line, "--problems")) {
 		const char *other = for_members ? for_members : for_jobs;
 
@@ -444,13 +483,16 @@ const struct command watch_command = {
 		"or is requeued, with the event as JSON on standard input. An array counts once. "
 		"After a restart, the watcher continues where it stopped.\n"
 		"With --problems, it does the same for each problem that appears or clears, also "
-		"without a quorum. "
-		"Only --jobs and --problems work with a remote cluster.",
+		"without a quorum.\n"
+		"With --holder, it runs the command at the start, and whenever a job with --always "
+		"starts or stops somewhere, with its worker and fence as JSON on standard input. "
+		"Only --jobs, --problems and --holder work with a remote cluster.",
 	.options = {member_filter_options, member_watch_options, options, job_filter_options},
-	.examples = {"witan watch -- cat", "witan watch --on app=web -- ./update-backends",
+	.examples = {"witan watch --on app=web -- ./update-backends",
 		     "witan watch --serf-events --no-retry -- ./serf-handler.sh",
 		     "witan watch --jobs --event fail -- ./send-mail ops@example.com",
-		     "witan watch --problems -- ./send-mail ops@example.com"},
+		     "witan watch --problems -- ./send-mail ops@example.com",
+		     "witan watch --holder dns -- ./update-backend"},
 	.takes_job_command = true,
 	.run = run_watch,
 };

@@ -22,6 +22,8 @@ static const char *remedy_for(const struct doctor *d, const struct problem *prob
 {
 	const char *remedy = NULL;
 
+	if (problem->remedy[0] != '\0')
+		return problem_remedy(problem, out);
 	if (d->starter == STARTER_DEV)
 		remedy = problem_remedy_under_dev(problem->kind);
 	else if (d->starter == STARTER_AGENT)

@@ -52,5 +52,5 @@ const char *doctor_wrong_key_remedy(const struct doctor *d)
 		return "Start `witan dev` with a new --data_dir";
 	return d->starter == STARTER_AGENT
 		       ? "On the node with the wrong key: witan agent --key-file FILE"
-		       : "On the node with the wrong key: sudo witan join INVITE";
+		       : "On the node with the wrong key: sudo witan join -";
 }

@@ -12,19 +12,31 @@
 /* A keeper answers within this time of the node's start, even on a slow machine. */
 #define KEEPER_START_S 10u
 
-static void check_isolation(struct doctor *d, const char *isolation)
+static void check_isolation(struct doctor *d, struct bytes status, const char *isolation,
+			    const char *other_users)
 {
-	if (strcmp(isolation, ISOLATION_ON) == 0)
-		finding_ok(&d->findings, "isolation", "each owner's jobs have their own uid");
+	char cause[SELF_TEST_DETAIL_MAX] = "";
+
+	(void)row_text(status, 0, status_columns[STATUS_ISOLATION_PROBLEM].name, cause,
+		       sizeof(cause));
+	if (strcmp(other_users, OTHER_USERS_ISOLATED) == 0)
+		finding_ok(&d->findings, "isolation", "other users' jobs are isolated");
+	else if (strcmp(other_users, OTHER_USERS_REFUSED) == 0)
+		finding_ok(&d->findings, "isolation",
+			   "its own user's jobs need none, but no others run here, because this "
+			   "node %s",
+			   cause);
+	else if (strcmp(isolation, ISOLATION_ON) == 0)
+		finding_ok(&d->findings, "isolation", "every owner's jobs are isolated");
 	else if (strcmp(isolation, ISOLATION_OFF) == 0)
 		finding_warning(&d->findings, "isolation",
 				"jobs are not isolated from this node or from each other; see "
-				"job_isolation");
+				"job_isolation and job_user");
 	else if (strcmp(isolation, ISOLATION_FAILED) == 0)
-		finding_failed(
-			&d->findings, "isolation",
-			"to run jobs without it, set job_isolation = no and restart the node",
-			"required but unavailable, so no job starts here");
+		finding_failed(&d->findings, "isolation",
+			       "if its users trust each other, set job_isolation = no and restart "
+			       "the node",
+			       "required but unavailable, so no job starts here");
 }
 
 /* Not a failure, because a cluster may not use images. */
@@ -68,7 +80,7 @@ static bool check_keeper(struct doctor *d, struct bytes status)
 void doctor_check_self_test(struct doctor *d, struct bytes status)
 {
 	char result[16], detail[SELF_TEST_DETAIL_MAX], limits[64], fix[PATH_MAX + 96];
-	char isolation[16];
+	char isolation[16], other_users[16];
 	struct findings *f = &d->findings;
 
 	if (!row_text(status, 0, status_columns[STATUS_SELF_TEST].name, result, sizeof(result)) ||
@@ -106,13 +118,19 @@ void doctor_check_self_test(struct doctor *d, struct bytes status)
 		       sizeof(isolation));
 	if (isolation[0] == '\0')
 		return; /* a node knows this and the rest only from its keeper */
+	(void)row_text(status, 0, status_columns[STATUS_OTHER_USERS].name, other_users,
+		       sizeof(other_users));
+	const bool isolates_all = strcmp(isolation, ISOLATION_ON) == 0 &&
+				  strcmp(other_users, OTHER_USERS_ISOLATED) != 0 &&
+				  strcmp(other_users, OTHER_USERS_REFUSED) != 0;
+
 	if (!doctor_check_launcher(d, status))
-		check_isolation(d, isolation);
+		check_isolation(d, status, isolation, other_users);
 	check_images(d, status);
 	const bool has_old_keeper = check_keeper(d, status);
 	char job_rlimits[64] = "";
 
 	(void)row_text(status, 0, status_columns[STATUS_JOB_RLIMITS].name, job_rlimits,
 		       sizeof(job_rlimits));
-	doctor_check_host(d, job_rlimits, has_old_keeper, strcmp(isolation, ISOLATION_ON) == 0);
+	doctor_check_host(d, job_rlimits, has_old_keeper, isolates_all);
 }

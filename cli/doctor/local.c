@@ -147,7 +147,7 @@ static void check_duplicate_identity(struct doctor *d, struct bytes status)
 		 "stop the cloned node, empty its data directory (here %s) and run %s on it",
 		 d->install.data_dir,
 		 d->starter == STARTER_AGENT ? "witan agent --key-file FILE"
-					     : "sudo witan join INVITE");
+					     : "`sudo witan join -`");
 	finding_failed(&d->findings, "identity", fix,
 		       "the node at %s has the same identity and has displaced this one: a data "
 		       "directory was copied",
@@ -190,7 +190,7 @@ static void describe_node(struct doctor *d, struct bytes status)
 	(void)row_text(status, 0, status_columns[STATUS_VERSION].name, version, sizeof(version));
 	d->id = row_id(status, 0, status_columns[STATUS_ID].name);
 	d->is_scheduler = !strcmp(role, ROLE_TEXT_SCHEDULER);
-	d->unit = d->is_scheduler ? "scheduler" : "worker";
+	d->unit = d->is_scheduler && !install_is_spare(&d->install) ? "scheduler" : "worker";
 	if (!strcmp(role, ROLE_TEXT_MEMBER))
 		d->unit = ROLE_TEXT_MEMBER;
 	d->member_count = row_number(status, 0, status_columns[STATUS_MEMBERS].name);

@@ -8,9 +8,27 @@ static void report_file_mode(void *context, const char *problem, const char *fix
 	finding_failed(context, "file modes", fix, "%s", problem);
 }
 
+/* In secure mode. */
+static bool jobs_can_read_keys(const struct doctor *d, uint8_t roles)
+{
+	const struct config *config = d->config;
+	const bool is_scheduler = (roles & ROLE_SCHEDULER) && !install_is_spare(&d->install);
+	const bool runs_jobs = is_scheduler ? config->in_process_worker != IN_PROCESS_NO
+					    : (roles & ROLE_WORKER) != 0;
+
+	return runs_jobs && config_users_trust_each_other(config) &&
+	       !config_isolates_all_if_secure(config) &&
+	       config->job_account != JOB_ACCOUNT_SUBMITTER;
+}
+
 static void report_mode(struct doctor *d, const struct trust *trust)
 {
-	if (trust_is_secure(trust))
+	if (trust_is_secure(trust) && jobs_can_read_keys(d, trust->certificate.roles))
+		finding_warning(&d->findings, "security",
+				"secure mode, with a %s's certificate, which anyone's job may be "
+				"able to use, because jobs are not isolated here",
+				node_role_name(trust->certificate.roles));
+	else if (trust_is_secure(trust))
 		finding_ok(&d->findings, "security", "secure mode, with a %s's certificate",
 			   node_role_name(trust->certificate.roles));
 	else if (trust_has_ca(trust))

@@ -160,10 +160,10 @@ static const struct section job_sections[] = {
 	{"Sweeps and arrays", "--each-row --each --each-file --each-line --array --max-parallel "
 			      "--results --results-by --resume --earlier-rows"},
 	{"Multi-node jobs", "--nodes --tasks-per-node --label"},
-	{"Failures",
-	 "--retries --backoff --max-failures --on-lost --checkpoint --warn-before --warn-signal"},
+	{"Failures", "--retries --backoff --max-failures --on-lost --check --checkpoint "
+		     "--warn-before --warn-signal"},
 	{"With --image", "--entrypoint --mount --workdir --image-user --pull"},
-	{"Job files", "--file --set --check"},
+	{"Job files", "--file --set --validate"},
 	{"Other options", NULL},
 };
 

@@ -71,15 +71,30 @@ static bool await_start(pid_t child, const struct config *c)
 	return true;
 }
 
-static void report_failure(uint32_t jobs, const char *cause)
+static void report_failure(struct unfinished_jobs jobs, const char *cause)
 {
 	fail(0,
 	     "warning: cannot go on in the background: %s. Start `witan agent` again, or its %u "
 	     "job(s) count as lost",
-	     cause, jobs);
+	     cause, unfinished_jobs_count(jobs));
 }
 
-bool background_agent_fork(const struct config *c, const char *root, uint32_t jobs,
+static void report_jobs(struct unfinished_jobs jobs, const char *flags)
+{
+	if (jobs.moving > 0)
+		fprintf(stderr,
+			"%u %s with --always %s here, and %s again where there is a worker.\n",
+			jobs.moving, jobs.moving == 1 ? "job" : "jobs",
+			jobs.moving == 1 ? "ends" : "end", jobs.moving == 1 ? "starts" : "start");
+	if (jobs.staying > 0)
+		fprintf(stderr,
+			"%u %s on in the background, and then the agent stops. To end %s now: "
+			"witan node stop --deadline=0s%s\n",
+			jobs.staying, jobs.staying == 1 ? "job goes" : "jobs go",
+			jobs.staying == 1 ? "it" : "them", flags);
+}
+
+bool background_agent_fork(const struct config *c, const char *root, struct unfinished_jobs jobs,
 			   const char *flags)
 {
 	char log_path[PATH_MAX + sizeof("/" BACKGROUND_LOG_FILE)], cause[sizeof(log_path) + 8];
@@ -100,11 +115,7 @@ bool background_agent_fork(const struct config *c, const char *root, uint32_t jo
 	else if (!await_start(child, c))
 		report_failure(jobs, cause);
 	else
-		fprintf(stderr,
-			"%u %s on in the background, and then the agent stops. To end %s now: "
-			"witan "
-			"node stop --deadline=0s%s\n",
-			jobs, jobs == 1 ? "job goes" : "jobs go", jobs == 1 ? "it" : "them", flags);
+		report_jobs(jobs, flags);
 	return false;
 }
 

@@ -7,6 +7,7 @@
 #include <stdint.h>
 
 #include "core/config/config.h"
+#include "net/node/unfinished_jobs.h"
 
 #define BACKGROUND_LOG_FILE "background.log"
 
@@ -16,7 +17,7 @@
  *
  * The parent returns false once the new node answers or has failed, and has then told the user. `flags`
  * is what a command needs to reach the node, or "". */
-bool background_agent_fork(const struct config *c, const char *root, uint32_t jobs,
+bool background_agent_fork(const struct config *c, const char *root, struct unfinished_jobs jobs,
 			   const char *flags);
 bool background_agent_runs(const char *data_dir);
 /* Stop it, if there is one. Its jobs go on. Returns an exit code. */

@@ -4,9 +4,9 @@
 #include "core/config/config.h"
 #include "core/proto/identity.h"
 
-/* A value of the `store` setting, or "" if it is unknown. */
 struct cluster_store {
-	char name[32];
+	char name[32];  /* a value of the `store` setting, or "" if it is unknown */
+	uint64_t level; /* of its state, or 0 */
 };
 
 /* From a node's RPC_STATUS listing. */

@@ -43,10 +43,37 @@ struct level_wait {
 	struct node_report report; /* from the last answer */
 };
 
+static const int stop_signals[] = {SIGINT, SIGTERM, SIGHUP};
+
+static void stop_unchanged(int number)
+{
+	static const char message[] = "witan: interrupted; nothing was changed\n";
+	sigset_t none;
+
+	(void)!write(STDERR_FILENO, message, sizeof(message) - 1);
+	signal(number, SIG_DFL);
+	sigemptyset(&none);
+	sigprocmask(SIG_SETMASK, &none, NULL);
+	raise(number);
+	_exit(128 + number); /* process 1 of a container survives that */
+}
+
+/* A signal that is ignored, as under nohup, stays so. */
+static void replace_handlers(void (*from)(int), void (*to)(int))
+{
+	struct sigaction action;
+
+	for (size_t i = 0; i < sizeof(stop_signals) / sizeof(*stop_signals); i++)
+		if (sigaction(stop_signals[i], NULL, &action) == 0 && action.sa_handler == from)
+			signal(stop_signals[i], to);
+}
+
 int config_change_begin(struct config_change *change, const struct install *install)
 {
 	*change = (struct config_change){.install = install,
 					 .previous = BUFFER_INIT(CONFIG_FILE_MAX)};
+	sigprocmask(SIG_SETMASK, NULL, &change->previous_mask);
+	replace_handlers(SIG_DFL, stop_unchanged);
 	change->lock_fd = open(LOCK_FILE, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
 	if (change->lock_fd >= 0 && flock(change->lock_fd, LOCK_EX | LOCK_NB) != 0) {
 		fail(0, "waiting for another change of %s", install->config_path);
@@ -55,8 +82,32 @@ int config_change_begin(struct config_change *change, const struct install *inst
 	const enum err err = file_read(install->config_path, &change->previous);
 
 	if (err != OK && err != ERR_NOT_FOUND)
-		return fail(EXIT_CONFIG, "%s: %s", install->config_path, err_text(err));
+		return fail_file(install->config_path, err);
 	return EXIT_OK;
+}
+
+void config_change_defer_signals(void)
+{
+	sigset_t blocked;
+
+	sigemptyset(&blocked);
+	sigaddset(&blocked, SIGPIPE);
+	for (size_t i = 0; i < sizeof(stop_signals) / sizeof(*stop_signals); i++)
+		sigaddset(&blocked, stop_signals[i]);
+	sigprocmask(SIG_BLOCK, &blocked, NULL);
+}
+
+bool config_change_is_interrupted(void)
+{
+	struct sigaction action;
+	sigset_t pending;
+
+	sigpending(&pending);
+	for (size_t i = 0; i < sizeof(stop_signals) / sizeof(*stop_signals); i++)
+		if (sigismember(&pending, stop_signals[i]) &&
+		    sigaction(stop_signals[i], NULL, &action) == 0 && action.sa_handler != SIG_IGN)
+			return true;
+	return false;
 }
 
 void config_change_end(struct config_change *change)
@@ -64,6 +115,9 @@ void config_change_end(struct config_change *change)
 	if (change->lock_fd >= 0)
 		close(change->lock_fd);
 	buffer_fini(&change->previous);
+	(void)fflush(stdout);
+	replace_handlers(stop_unchanged, SIG_DFL);
+	sigprocmask(SIG_SETMASK, &change->previous_mask, NULL);
 }
 
 static struct node_report read_report(const struct table *status)
@@ -166,7 +220,7 @@ static int restart_role(const struct config_change *change, const char *role)
 	const enum err err = file_read(change->install->config_path, &text);
 
 	if (err != OK)
-		return fail(EXIT_CONFIG, "%s: %s", change->install->config_path, err_text(err));
+		return fail_file(change->install->config_path, err);
 	const enum service_level before =
 		await_level(buffer_bytes(&change->previous), role, SERVICE_SILENT).level;
 	const bool has_started = install_systemctl("restart", unit, false) == 0;
@@ -181,25 +235,18 @@ static int restart_role(const struct config_change *change, const char *role)
 	return undo(change, role, unit, before, after.problem);
 }
 
-int config_change_restart(const struct config_change *change)
+int config_change_restart(struct config_change *change)
 {
 	static const char *const roles[] = {"scheduler", "worker", "member"};
-	static const int signals[] = {SIGINT, SIGTERM, SIGHUP, SIGPIPE};
-	sigset_t blocked, previous;
 	int code = EXIT_OK;
 
 	if (!install_is_used_by_units(change->install)) {
-		puts("restart the node to apply the change");
+		if (!change->has_asked_for_restart)
+			puts("restart the node to apply the change");
+		change->has_asked_for_restart = true;
 		return EXIT_OK;
 	}
-	/* A lost SSH session must not leave the node down. */
-	sigemptyset(&blocked);
-	for (size_t i = 0; i < sizeof(signals) / sizeof(*signals); i++)
-		sigaddset(&blocked, signals[i]);
-	sigprocmask(SIG_BLOCK, &blocked, &previous);
 	for (size_t i = 0; i < sizeof(roles) / sizeof(*roles) && code == EXIT_OK; i++)
 		code = restart_role(change, roles[i]);
-	(void)fflush(stdout);
-	sigprocmask(SIG_SETMASK, &previous, NULL);
 	return code;
 }

@@ -88,6 +88,7 @@ bool contact_open(struct contact_search *search, const struct identity *identity
 	else
 		result = remote_open(remote, &search->invite->ring, own.addr, addr,
 				     CONNECT_TIMEOUT_MS);
+	search->was_answered |= result == CONNECT_OK || result == CONNECT_HANDSHAKE_REJECTED;
 	if (result != CONNECT_OK)
 		explain_failure(search, result, addr, own.addr, note);
 	return result == CONNECT_OK;
@@ -203,8 +204,15 @@ bool contact_search_run(struct contact_search *search, uint32_t discovery_ms,
 
 	search->error[0] = '\0';
 	search->used_discovery = false;
+	search->was_answered = false;
 	if (try_invite_addresses(search, &options))
 		return true;
 	search->used_discovery = true;
-	return try_discovery(search, &options);
+	if (try_discovery(search, &options))
+		return true;
+	if (search->invite->address[0] && !search->was_answered)
+		text_append(search->error, sizeof(search->error),
+			    ". If the invite's machines have been replaced, name a current member "
+			    "with --seeds");
+	return false;
 }

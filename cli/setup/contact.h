@@ -17,6 +17,7 @@ struct contact_search {
 	struct addr fixed_addr;
 
 	bool used_discovery; /* the invite's addresses led to no contact */
+	bool was_answered;   /* by any node, even one of another cluster */
 	char error
 		[LOG_LINE_MAX]; /* the first failure, which concerns the address that the user chose */
 };

@@ -63,8 +63,8 @@ const char *database_setup_state_problem(const struct database_result *probe,
 	if (err == ERR_VERSION)
 		return "was written by a newer version of witan; upgrade this machine";
 	if (err != OK)
-		return "is encrypted with another key; use that cluster's keyring, or another "
-		       "cluster name";
+		return "is encrypted with another key; use that cluster's credentials or keyring, "
+		       "or another cluster name";
 	if (head.state == HEAD_IMPORTING)
 		return "is incomplete; finish the migration or restore that was writing it";
 	if (head.state == HEAD_MIGRATED)

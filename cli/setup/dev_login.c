@@ -9,6 +9,7 @@
 #include "cli/client/local.h"
 #include "core/proto/https_status.h"
 #include "sched/api/access.h"
+#include "sched/proto/messages/job_authors.h"
 
 /* Short, because `witan dev` handles no signals meanwhile. */
 #define REQUEST_TIMEOUT_MS 2000
@@ -38,7 +39,7 @@ static int call(struct client *c, enum rpc_method method, const struct access_re
 
 static int replace_token(struct client *c, char token[TOKEN_TEXT_LEN + 1])
 {
-	struct access_request request = {.name = "dev"};
+	struct access_request request = {.name = DEV_LOGIN};
 	uint8_t random[TOKEN_RANDOM_SIZE];
 	int code = call(c, RPC_TOKEN_REVOKE, &request); /* fails in a new cluster */
 

@@ -73,6 +73,7 @@ static int exchange(struct enrol *e, struct remote *remote, uint8_t roles, struc
 {
 	struct credentials_request request = {
 		.roles = roles,
+		.or_spare = e->or_spare,
 		.invite = bytes_of(e->search->invite->secret, sizeof(e->search->invite->secret))};
 	struct buffer arguments = BUFFER_INIT(CREDENTIALS_MAX);
 	struct buffer grant = BUFFER_INIT(CREDENTIALS_MAX);

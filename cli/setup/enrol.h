@@ -11,6 +11,7 @@
 
 struct enrol {
 	struct contact_search *search;
+	bool or_spare; /* for enrol_request(); see struct credentials_request */
 
 	/* Set by enrol_find_scheduler(). */
 	struct addr scheduler;

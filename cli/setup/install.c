@@ -25,6 +25,7 @@
 #include "core/proto/node_info.h"
 #include "core/proto/rpc.h"
 #include "net/os/interfaces.h"
+#include "sched/store/embedded/embedded.h"
 
 #define VALUE_SIZE        4096u
 
@@ -86,15 +87,42 @@ static int make_directory(const char *path, mode_t mode, uid_t user, gid_t group
 	return EXIT_OK;
 }
 
-static int mark_founder(const struct install *install)
-{
-	enum err err = file_write(install->founder_path,
-				  BYTES("this scheduler may bear the cluster's store, once\n"),
-				  0640, install->group);
+struct data_path {
+	char s[PATH_MAX + NAME_MAX];
+};
 
-	if (!err && chown(install->founder_path, install->user, install->group) != 0)
-		err = ERR_DENIED;
-	return err ? fail(EXIT_CONFIG, "%s: %s", install->founder_path, err_text(err)) : EXIT_OK;
+static struct data_path data_path(const struct install *install, const char *name)
+{
+	struct data_path path;
+
+	snprintf(path.s, sizeof(path.s), "%s/%s", install->data_dir, name);
+	return path;
+}
+
+static int give_to_node(const struct install *install, const char *name)
+{
+	const struct data_path path = data_path(install, name);
+
+	if (lchown(path.s, install->user, install->group) != 0)
+		return fail(EXIT_CONFIG, "cannot set the owner of %s: %s", path.s, strerror(errno));
+	return EXIT_OK;
+}
+
+static int write_marker(const struct install *install, const char *name, const char *text)
+{
+	const struct data_path path = data_path(install, name);
+	const enum err err = file_write(path.s, bytes_str(text), 0640, install->group);
+
+	return err ? fail_file(path.s, err) : give_to_node(install, name);
+}
+
+static int remove_marker(const struct install *install, const char *name)
+{
+	const struct data_path path = data_path(install, name);
+
+	if (unlink(path.s) != 0 && errno != ENOENT)
+		return fail(EXIT_CONFIG, "%s: %s", path.s, strerror(errno));
+	return EXIT_OK;
 }
 
 /* Call before writing the keys: without the marker, they look like a machine that has joined. When
@@ -102,10 +130,9 @@ static int mark_founder(const struct install *install)
 static int set_founder(const struct install *install, bool is_founder)
 {
 	if (is_founder)
-		return mark_founder(install);
-	if (unlink(install->founder_path) != 0 && errno != ENOENT)
-		return fail(EXIT_CONFIG, "%s: %s", install->founder_path, strerror(errno));
-	return EXIT_OK;
+		return write_marker(install, FOUNDER_FILE,
+				    "this scheduler may bear the cluster's store, once\n");
+	return remove_marker(install, FOUNDER_FILE);
 }
 
 static int create_directories(const struct install *install)
@@ -136,16 +163,6 @@ int install_create_files(const struct install *install, const struct keyring *ri
 		       : code;
 }
 
-static int give_to_node(const struct install *install, const char *name)
-{
-	char path[PATH_MAX + NAME_MAX];
-
-	snprintf(path, sizeof(path), "%s/%s", install->data_dir, name);
-	if (lchown(path, install->user, install->group) != 0)
-		return fail(EXIT_CONFIG, "cannot set the owner of %s: %s", path, strerror(errno));
-	return EXIT_OK;
-}
-
 int install_create_identity(const struct install *install, struct identity *identity)
 {
 	int code = create_directories(install);
@@ -163,6 +180,53 @@ int install_save_credentials(const struct install *install, const struct credent
 	if (code == EXIT_OK)
 		code = key_files_write_credentials(install->data_dir, credentials);
 	return code == EXIT_OK ? give_to_node(install, CREDENTIALS_FILE) : code;
+}
+
+bool install_is_spare(const struct install *install)
+{
+	return file_exists(data_path(install, SPARE_FILE).s);
+}
+
+bool install_is_called_up(const struct install *install)
+{
+	return install_is_spare(install) && !file_exists(data_path(install, WORKER_MARKER_FILE).s);
+}
+
+int install_locate_scheduler(struct install *install, const struct config *c)
+{
+	const int code = install_locate(install, c, NULL);
+
+	if (code != EXIT_OK || install_is_called_up(install))
+		return code;
+	return install_locate(install, c, "scheduler");
+}
+
+bool install_has_replica(const struct install *install)
+{
+	return file_exists(data_path(install, "store").s);
+}
+
+int install_set_spare(const struct install *install, bool is_spare, bool *changed)
+{
+	if (is_spare == install_is_spare(install))
+		return EXIT_OK;
+	*changed = true;
+	if (!is_spare)
+		return remove_marker(install, SPARE_FILE);
+	int code = create_directories(install);
+
+	if (code == EXIT_OK)
+		code = write_marker(install, WORKER_MARKER_FILE, "");
+	if (code == EXIT_OK)
+		code = write_marker(install, SPARE_FILE,
+				    "this worker may be called up as a scheduler\n");
+	return code;
+}
+
+void install_remove_identity(const struct install *install)
+{
+	(void)unlink(data_path(install, NODE_KEY_FILE).s);
+	(void)rmdir(install->data_dir);
 }
 
 const char *install_find_membership(const struct install *install, const struct config *c)
@@ -272,9 +336,7 @@ int install_configure(const struct install *install, const struct config *c, con
 		err = file_write(install->config_path, buffer_bytes(&text), 0640, install->group);
 	if (!valid)
 		return fail(EXIT_CONFIG, "%s", error);
-	return err ? fail(err == ERR_DENIED ? EXIT_DENIED : EXIT_CONFIG, "%s: %s",
-			  install->config_path, err_text(err))
-		   : EXIT_OK;
+	return err ? fail_file(install->config_path, err) : EXIT_OK;
 }
 
 int install_systemctl(const char *verb, const char *unit, bool show_errors)
@@ -371,6 +433,41 @@ int install_check_port(const struct install *install, struct addr addr, bool sta
 		    "that cluster and its history, then join it with its key: see \"From agents to "
 		    "services\" in agent.md. To run beside it, add --private_port=%u",
 		    would_fail ? "" : "warning: ", addr_text(addr).s, addr.port + 10u);
+}
+
+/* If the unit of `role` is not enabled: another role whose unit passes `systemctl TEST`. Else NULL. */
+static const char *find_former_role(const struct install *install, const char *role,
+				    const char *test)
+{
+	static const char *const roles[] = {"scheduler", "worker", "member"};
+
+	if (!install_is_used_by_units(install) || install_systemctl("is-enabled", role, false) == 0)
+		return NULL;
+	for (size_t i = 0; i < sizeof(roles) / sizeof(*roles); i++)
+		if (strcmp(roles[i], role) != 0 && install_systemctl(test, roles[i], false) == 0)
+			return roles[i];
+	return NULL;
+}
+
+int install_refuse_running_role(const struct install *install, const char *role)
+{
+	const char *running = find_former_role(install, role, "is-active");
+
+	if (!running)
+		return EXIT_OK;
+	return fail(
+		EXIT_CONFIG,
+		"cannot join as a %s while %s.service runs; first run `witan node leave --wait`",
+		role, running);
+}
+
+int install_disable_former_role(const struct install *install, const char *role)
+{
+	const char *former = find_former_role(install, role, "is-enabled");
+
+	if (former && install_systemctl("disable", former, true) != 0)
+		return fail(EXIT_ERROR, "cannot disable %s.service", former);
+	return EXIT_OK;
 }
 
 int install_start(const struct install *install, const struct config *c, const char *role,

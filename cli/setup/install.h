@@ -33,6 +33,19 @@ int install_create_files(const struct install *install, const struct keyring *ri
 int install_create_identity(const struct install *install, struct identity *identity);
 int install_save_credentials(const struct install *install, const struct credentials *credentials,
 			     bool is_founder);
+/* Whether the data directory has SPARE_FILE. */
+bool install_is_spare(const struct install *install);
+/* Whether it is a spare that starts as a scheduler. */
+bool install_is_called_up(const struct install *install);
+/* install_locate() for this machine's scheduler, which may be a spare that was called up. */
+int install_locate_scheduler(struct install *install, const struct config *c);
+/* Whether the data directory has a replica of the embedded store. */
+bool install_has_replica(const struct install *install);
+/* Make the node a spare that starts as a worker, or fix its role. Sets `changed` if it was not so
+ * already. Call before the keys are saved: a worker that is no spare refuses a scheduler's. */
+int install_set_spare(const struct install *install, bool is_spare, bool *changed);
+/* Remove the key of a node that has not enrolled, and its data directory if that is then empty. */
+void install_remove_identity(const struct install *install);
 /* If this machine belongs to a cluster, in either role: the data directory with which to load its
  * keys. Otherwise NULL. */
 const char *install_find_membership(const struct install *install, const struct config *c);
@@ -47,6 +60,11 @@ int install_configure(const struct install *install, const struct config *c, con
  * `restart` is set. Without systemd, print the command to run. c->role must match `role`. */
 int install_start(const struct install *install, const struct config *c, const char *role,
 		  bool restart);
+/* Fail if the unit of another role runs, and that of `role` is not enabled. */
+int install_refuse_running_role(const struct install *install, const char *role);
+/* Disable the unit of any other role. Otherwise both would start at the next boot, and only one would
+ * get the port. */
+int install_disable_former_role(const struct install *install, const char *role);
 /* Call before a new node's files are written. If its port is taken, this fails where install_start()
  * would, and otherwise warns. */
 int install_check_port(const struct install *install, struct addr addr, bool start);

@@ -84,13 +84,13 @@ static int load_shared_key(const struct config *c, const char *data_dir, struct 
 	if (err == ERR_NOT_FOUND) {
 		*fix = c->invite_file[0] ? "start the node, which enrols with its invite_file"
 					 : "run \"witan init\" on the first machine, or \"witan "
-					   "join INVITE\" here";
+					   "join -\" here";
 		code = fail_into(error, EXIT_CONFIG, "no cluster key");
 	} else if (err) {
 		code = fail_read(path, err, error, fix);
 	} else if (keyring_decode(buffer_bytes(&text), &ring) != OK) {
 		code = fail_into(error, EXIT_CONFIG, "%s is not a keyring", path);
-		*fix = "remove it and run \"witan join INVITE\"";
+		*fix = "remove it and run \"witan join -\"";
 	} else {
 		credentials_from_keyring(out, &ring);
 	}
@@ -207,7 +207,7 @@ static int write_keyring(const char *path, const struct keyring *ring, mode_t mo
 	if (!err)
 		err = file_write(path, buffer_bytes(&text), mode, group);
 	credentials_buffer_fini(&text);
-	return err ? fail(EXIT_CONFIG, "%s: %s", path, err_text(err)) : EXIT_OK;
+	return err ? fail_file(path, err) : EXIT_OK;
 }
 
 int key_files_write_keyring(const char *path, const struct keyring *ring, unsigned group)
@@ -270,7 +270,7 @@ int key_files_write_credentials(const char *data_dir, const struct credentials *
 	if (!err)
 		err = file_write(path.s, buffer_bytes(&file), 0600, (gid_t)-1);
 	credentials_buffer_fini(&file);
-	return err ? fail(EXIT_CONFIG, "%s: %s", path.s, err_text(err)) : EXIT_OK;
+	return err ? fail_file(path.s, err) : EXIT_OK;
 }
 
 /* The reader of a service's log is neither root nor user witan. */

@@ -10,6 +10,8 @@
 /* Marks the data directory of the node that may bootstrap the store. It is kept apart from the
  * configuration and keyring, which are copied to other machines. */
 #define FOUNDER_FILE "founder"
+/* In the data directory of a worker that may be called up as a scheduler. */
+#define SPARE_FILE "spare"
 /* In the data directory of each node of `witan dev`. */
 #define DEV_MARKER_FILE "dev-node"
 

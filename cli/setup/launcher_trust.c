@@ -28,7 +28,8 @@ int launcher_trust_check_mode(const struct config *c, bool is_secure)
 	if (launcher_setting(c) == NULL || is_secure)
 		return EXIT_OK;
 	return fail(EXIT_CONFIG,
-		    "%s needs secure mode: see `witan init --secure` and `witan secure`",
+		    "%s needs secure mode: convert the cluster with `witan secure`, or create one "
+		    "without --shared-key",
 		    launcher_setting(c));
 }
 
@@ -73,7 +74,7 @@ int launcher_trust_install(const struct install *install, const struct config *c
 	const enum err err = file_write(path, bytes_str(text.s), 0644, 0);
 
 	if (err != OK)
-		return fail(EXIT_CONFIG, "%s: %s", path, err_text(err));
+		return fail_file(path, err);
 	if (ca_key == NULL)
 		fprintf(stderr,
 			"The launcher now trusts the cluster key %.16s. It must be the same on "

@@ -14,6 +14,7 @@
 #include "cli/base/retry.h"
 #include "cli/base/settings.h"
 #include "cli/client/failover.h"
+#include "cli/client/known_schedulers.h"
 #include "cli/client/target.h"
 #include "cli/slurm/runtime/protocol.h"
 #include "core/base/bytes_ops.h"
@@ -50,6 +51,7 @@ static void use_job_login(struct target *target)
 	if (problem)
 		exit(slurm_fail("cannot use " JOB_KEY_FILE " on this worker: %s", problem));
 	snprintf(remote->token, sizeof(remote->token), "%s", words.items[0]);
+	known_schedulers_load(remote);
 }
 
 static void suggest_job_key(void)

@@ -42,8 +42,14 @@ static void format_id(struct view_row row, struct view_text *out)
 
 static void format_detail(struct view_row row, struct view_text *out)
 {
+	const struct listing_cell restarts = job_row_cell(row, JOB_COLUMN_RESTARTS);
 	struct job_counts elements = {0};
 
+	if (restarts.kind == CELL_U64 && !job_state_is_ended(job_row_state(row))) {
+		view_add(out, "", "always, %s", phrase_count(restarts.number, "restart").s);
+		view_add_cell(out, "; ", job_row_cell(row, JOB_COLUMN_REASON), row.screen);
+		return;
+	}
 	if (job_row_state(row) == JOB_SCHEDULED)
 		view_add_cell(out, "", job_row_cell(row, JOB_COLUMN_EXPECTED_START), row.screen);
 	if (out->s[0])

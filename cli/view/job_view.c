@@ -185,6 +185,17 @@ static void format_attempts(struct view_row row, struct view_text *out)
 		view_add_cell(out, "", attempt, row.screen);
 }
 
+static void format_always(struct view_row row, struct view_text *out)
+{
+	const struct listing_cell restarts = job_row_cell(row, JOB_COLUMN_RESTARTS);
+	const uint64_t fence = job_row_cell(row, JOB_COLUMN_FENCE).number;
+
+	if (restarts.kind == CELL_U64)
+		view_add(out, "", "%s", phrase_count(restarts.number, "restart").s);
+	if (fence > 0)
+		view_add(out, ", ", "fence %llu", (unsigned long long)fence);
+}
+
 static void format_usage(struct view_row row, struct view_text *out)
 {
 	const struct listing_cell cpu_ms = job_row_cell(row, JOB_COLUMN_CPU_TIME_MS);
@@ -273,6 +284,7 @@ static const struct view_column fields[] = {{"Reason", .format = format_reason},
 					    {"Options", .format = format_options},
 					    {"Inputs", .format = format_inputs},
 					    {"Attempts", .format = format_attempts},
+					    {"Always", .format = format_always},
 					    {"Used", .format = format_usage},
 					    {"Results", .format = format_results},
 					    {"Copies", .format = format_replication},

@@ -34,6 +34,16 @@ static void format_member_state(struct view_row row, struct view_text *out)
 	out->tone = view_member_tone(member_cell(row, MEMBER_STATE).text);
 }
 
+static void format_member_roles(struct view_row row, struct view_text *out)
+{
+	const struct listing_cell roles = member_cell(row, MEMBER_ROLES_TEXT);
+
+	view_add_cell(out, "", roles, row.screen);
+	if (bytes_equal(roles.text, BYTES(ROLE_TEXT_WORKER)) &&
+	    member_cell(row, MEMBER_MAY_SCHEDULE).number)
+		view_add(out, " ", "(spare)");
+}
+
 static void format_state_age(struct view_row row, struct view_text *out)
 {
 	const uint64_t seconds = member_cell(row, MEMBER_STATE_AGE_S).number;
@@ -75,7 +85,7 @@ void view_members(const struct screen *screen, const struct table *members)
 		{"NAME", &member_columns[MEMBER_NAME], .min_width = 2 * NAME_WIDTH},
 		{"STATE", .format = format_member_state},
 		{"FOR", .format = format_state_age},
-		{"ROLES", .source = &member_columns[MEMBER_ROLES_TEXT]},
+		{"ROLES", .format = format_member_roles},
 		{"ADDRESS", &member_columns[MEMBER_ADDRESS], .drop_rank = 1},
 		{"ZONE", &member_columns[MEMBER_ZONE], .drop_rank = 2},
 		{"ID", .format = format_member_id, .drop_rank = 3},

@@ -9,9 +9,11 @@
 #include "core/base/minmax.h"
 #include "core/proto/node_columns.h"
 #include "sched/api/health.h"
+#include "sched/api/holders.h"
 #include "sched/api/worker_columns.h"
 
-#define TITLE_WIDTH 9u
+#define TITLE_WIDTH       9u
+#define HOLDERS_SHOWN_MAX 8u
 /* Of the overview: three of summary, two of titles, two empty, one for `and N more`, and the cursor's. */
 #define FIXED_LINES 9u
 
@@ -150,6 +152,43 @@ static void format_node(struct view_row row, struct view_text *out)
 	view_add_cell(out, ", up for ", status_cell(row, STATUS_UPTIME), row.screen);
 }
 
+static struct listing_cell holder_cell(const struct table *holders, uint32_t row,
+				       enum holder_column column)
+{
+	return column_read(holders, row, &holder_columns[column]);
+}
+
+static struct view_text describe_holder(const struct screen *screen, const struct table *holders,
+					uint32_t row)
+{
+	const struct listing_cell worker = holder_cell(holders, row, HOLDER_WORKER);
+	const uint64_t restarts = holder_cell(holders, row, HOLDER_RESTARTS).number;
+	struct view_text text = {0};
+
+	view_add_cell(&text, "", holder_cell(holders, row, HOLDER_NAME), screen);
+	view_add_cell(&text, " of ", holder_cell(holders, row, HOLDER_OWNER), screen);
+	if (worker.kind == CELL_NIL)
+		view_add_cell(&text, " is ", holder_cell(holders, row, HOLDER_STATE), screen);
+	view_add_cell(&text, " runs on ", worker, screen);
+	if (restarts > 0)
+		view_add(&text, ", after ", "%s", phrase_count(restarts, "restart").s);
+	return text;
+}
+
+static void print_holders(const struct screen *screen, const struct table *holders)
+{
+	for (uint32_t row = 0; row < holders->row_count && row <= HOLDERS_SHOWN_MAX; row++) {
+		struct view_text title = {0}, text = {0};
+
+		view_add(&title, "", "%s", row == 0 ? "Always" : "");
+		if (row < HOLDERS_SHOWN_MAX)
+			text = describe_holder(screen, holders, row);
+		else
+			view_add(&text, "", "and more; see `witan jobs`");
+		view_print_field(screen, &title, TITLE_WIDTH, &text);
+	}
+}
+
 void view_status(const struct screen *screen, const struct status_view *status)
 {
 	static const struct view_column fields[] = {
@@ -169,6 +208,7 @@ void view_status(const struct screen *screen, const struct status_view *status)
 	if (status->problems->count > 0)
 		fputc('\n', screen->out);
 	view_print_field(screen, &(struct view_text){.s = "Jobs"}, TITLE_WIDTH, &jobs);
+	print_holders(screen, status->holders);
 	view_print_field(screen, &(struct view_text){.s = "Workers"}, TITLE_WIDTH, &workers);
 	(void)view_print_fields(row, fields);
 }

@@ -8,6 +8,7 @@ struct status_view {
 	const struct table *status;
 	const struct table *stats; /* RPC_JOB_STATS */
 	const struct problem_list *problems;
+	const struct table *holders; /* RPC_HOLDERS */
 };
 
 void view_status(const struct screen *screen, const struct status_view *status);

@@ -20,10 +20,10 @@ void event_json_time(const char *key, uint64_t wall_us, FILE *out)
 	event_json_text(key, wall_us ? text_time(wall_us).s : NULL, out);
 }
 
-void event_json_number(const char *key, bool is_known, uint32_t number, FILE *out)
+void event_json_number(const char *key, bool is_known, uint64_t number, FILE *out)
 {
 	if (is_known)
-		fprintf(out, ",\"%s\":%" PRIu32, key, number);
+		fprintf(out, ",\"%s\":%" PRIu64, key, number);
 	else
 		event_json_text(key, NULL, out);
 }

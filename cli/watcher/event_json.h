@@ -7,4 +7,4 @@
 /* NULL, an empty text and a time of 0 are null. */
 void event_json_text(const char *key, const char *text, FILE *out);
 void event_json_time(const char *key, uint64_t wall_us, FILE *out);
-void event_json_number(const char *key, bool is_known, uint32_t number, FILE *out);
+void event_json_number(const char *key, bool is_known, uint64_t number, FILE *out);

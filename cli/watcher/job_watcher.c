@@ -1,7 +1,6 @@
 /* The loop of a job watcher: poll, run, retry and save. */
 #include "cli/watcher/job_watcher.h"
 
-#include <string.h>
 #include <sys/param.h>
 
 #include "cli/base/clock.h"
@@ -37,42 +36,13 @@ static void save_if_due(struct job_watcher *w)
 static int request_page(struct job_watcher *w, struct bytes *body)
 {
 	struct client *c = w->client;
-	int code = EXIT_OK;
+	const int code = watcher_connect(c, w->config);
 
-	if (c->fd < 0) {
-		client_close(c);
-		c->interrupted = &wakeup_stop_requested;
-		code = client_connect(c, w->config);
-		c->interrupted = &wakeup_stop_requested; /* a local connection resets it */
-	}
 	if (code != EXIT_OK)
 		return code;
 	return client_try(c, RPC_JOB_EVENTS, id_none,
 			  ARGUMENTS(job_event_cursor_encode, &w->queue.cursor), RESPONSE_TIMEOUT_MS,
 			  body);
-}
-
-/* A starting agent creates its socket before it sets the permissions. */
-static bool is_temporary(const struct job_watcher *w, int code)
-{
-	if (code == EXIT_DENIED)
-		return w->was_connected && !w->client->remote && w->client->fd < 0;
-	return client_is_retryable(code);
-}
-
-static int handle_error(struct job_watcher *w, int code)
-{
-	const char *error = w->client->error;
-
-	if (wakeup_stop_requested)
-		return EXIT_OK;
-	if (!is_temporary(w, code) || (w->client->wait == WAIT_DECLINED && !w->was_connected))
-		return fail(code, "%s", error);
-	if (strcmp(error, w->outage) != 0)
-		wakeup_log("waiting for the cluster: %s", error);
-	snprintf(w->outage, sizeof(w->outage), "%s", error);
-	w->is_reading = false;
-	return EXIT_OK;
 }
 
 static int queue_page(struct job_watcher *w, struct job_events_page page)
@@ -120,11 +90,13 @@ static int poll_events(struct job_watcher *w)
 	int code = request_page(w, &body);
 
 	w->poll_ms = monotonic_ms() + POLL_INTERVAL_MS;
-	if (code != EXIT_OK)
-		return handle_error(w, code);
+	if (code != EXIT_OK) {
+		w->is_reading = false;
+		return watcher_handle_error(&w->contact, w->client, code);
+	}
 	if (job_events_page_decode(body, &page) != OK)
 		return fail_bad_response();
-	w->was_connected = true;
+	watcher_note_answer(&w->contact);
 	if (page.next.log == 0) {
 		w->poll_ms = monotonic_ms() + START_INTERVAL_MS;
 		return EXIT_OK;
@@ -136,7 +108,6 @@ static int poll_events(struct job_watcher *w)
 		wakeup_log("watching jobs %s; the state is in %s",
 			   is_new ? "from now on" : "from the last event", w->file.path);
 	w->is_reading = true;
-	w->outage[0] = '\0';
 	return code;
 }
 

@@ -7,6 +7,7 @@
 #pragma once
 
 #include "cli/client/local.h"
+#include "cli/watcher/connection.h"
 #include "cli/watcher/handler.h"
 #include "cli/watcher/job_input.h"
 #include "cli/watcher/state_file.h"
@@ -22,8 +23,8 @@ struct job_watcher {
 	struct event_queue queue;
 	int64_t poll_ms, save_ms; /* the earliest time for the next of each */
 	bool is_unsaved, save_failed;
-	bool was_connected, is_reading, is_full;
-	char outage[RPC_ERROR_MAX + 1]; /* the error that was reported last */
+	bool is_reading, is_full;
+	struct watcher_contact contact;
 };
 
 /* Call wakeup_init() first. Returns the exit code, after a signal or after printing an error. */

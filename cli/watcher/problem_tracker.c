@@ -55,6 +55,7 @@ static bool hides(const struct problem *listed, const struct problem *absent)
 		return is_own;
 	if (has_subject(listed, "queue"))
 		return absent->kind == PROBLEM_NO_WORKER || absent->kind == PROBLEM_RESULTS_FULL ||
+		       absent->kind == PROBLEM_CANNOT_ISOLATE ||
 		       absent->kind == PROBLEM_CHECKPOINT_UNSTORED;
 	return has_subject(listed, PROBLEM_SUBJECT_CLUSTER);
 }

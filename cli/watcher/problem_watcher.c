@@ -7,6 +7,7 @@
 #include "cli/base/clock.h"
 #include "cli/base/fail.h"
 #include "cli/client/problem_reader.h"
+#include "cli/watcher/connection.h"
 #include "cli/watcher/event_json.h"
 #include "cli/watcher/wakeup.h"
 #include "core/base/bytes_ops.h"
@@ -44,26 +45,12 @@ static bool decode_state(struct bytes content, void *tracker)
 
 /* --- Reading --- */
 
-static int connect_client(struct problem_watcher *w)
-{
-	struct client *c = w->client;
-
-	if (c->fd >= 0)
-		return EXIT_OK;
-	client_close(c);
-	c->interrupted = &wakeup_stop_requested;
-	const int code = client_connect(c, w->config);
-
-	c->interrupted = &wakeup_stop_requested; /* a local connection resets it */
-	return code;
-}
-
 /* A cluster that does not answer is a problem like any other. Only a watcher that has never been
  * let in ends. */
 static int poll_problems(struct problem_watcher *w)
 {
 	struct client *c = w->client;
-	const int code = connect_client(w);
+	const int code = watcher_connect(c, w->config);
 	AUTO_PROBLEMS list = {0};
 
 	if (wakeup_stop_requested)

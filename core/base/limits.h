@@ -321,6 +321,15 @@
 #define WORKER_TABLE_MAX (WORKERS_MAX + STORE_MEMBERS_MAX)
 /* Concurrent attempts on one worker, whose whole inventory is sent in one frame. */
 #define SLOTS_MAX 1024u
+/* Jobs with `always` that have not ended. Each turn of the director visits them. */
+#define ALWAYS_JOBS_MAX 4096u
+/* Of those, on one worker. They use none of its slots. */
+#define WORKER_ALWAYS_JOBS_MAX 256u
+/* Of each of such a job's streams, unless it has a max_output. */
+#define ALWAYS_OUTPUT_MAX (UINT64_C(64) << 20)
+/* A job's own lease. A failover of the director must fit into the shortest. */
+#define JOB_LEASE_MIN_MS 2000u
+#define JOB_LEASE_MAX_MS 3600000u
 /* Worker groups defined by operators. They are listed in one response. */
 #define WORKER_GROUPS_MAX 1000u
 /* Workers named individually in a group. Larger groups should use a label. */
@@ -388,6 +397,8 @@
 #define SESSION_PEERS_MAX 5u
 /* The text of the settings that must match on all nodes: 13 of about 30 bytes. */
 #define SHARED_SETTINGS_MAX 1024u
+/* The cluster's policy as text (core/config/policy.h), including the NUL. */
+#define POLICY_TEXT_MAX 1536u
 
 /* --- Director --- */
 

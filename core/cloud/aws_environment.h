@@ -3,6 +3,9 @@
 
 #include "core/config/config.h"
 
+/* What AWS_CONTAINER_CREDENTIALS_RELATIVE_URI is relative to. */
+#define ECS_CREDENTIALS_HOST "http://169.254.170.2"
+
 enum aws_api { AWS_API_EC2, AWS_API_ECS, AWS_API_STS, AWS_API_DYNAMODB, AWS_API_COUNT };
 
 /* Strings are borrowed from the configuration and the environment. Unset values are "". */

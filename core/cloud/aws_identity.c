@@ -12,7 +12,6 @@
 #define METADATA_TIMEOUT_MS  2000u
 #define STS_TIMEOUT_MS       10000u
 #define REFRESH_MARGIN_US    300000000ull /* refresh credentials this long before they expire */
-#define ECS_CREDENTIALS_HOST "http://169.254.170.2"
 #define DEFAULT_SESSION_NAME "witan"
 
 /* ---- state ---- */

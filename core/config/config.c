@@ -164,3 +164,15 @@ uint32_t config_item_count(const char *list)
 		n++;
 	return n;
 }
+
+bool config_isolates_all_if_secure(const struct config *c)
+{
+	return c->job_isolation == ISOLATION_AUTO && c->keeper_socket[0] != '\0';
+}
+
+bool config_users_trust_each_other(const struct config *c)
+{
+	if (c->job_isolation != ISOLATION_AUTO)
+		return c->job_isolation == ISOLATION_NO;
+	return c->job_user[0] != '\0' && c->origin[SETTING_job_user] != ORIGIN_DEFAULT;
+}

@@ -82,7 +82,7 @@ enum { PLAIN = 0, SHARED = 1, RELOAD = 2, SECRET = 4, PAIRS = 8, IGNORED = 16 };
 	X(network, NUMBER, packet_max, "1400", 576, PACKET_MAX, PLAIN,                             \
 	  "Maximum datagram size in bytes; lower it on networks with a small MTU")                 \
 	X(network, NUMBER, public_port, "8080", 0, 65535, PLAIN,                                   \
-	  "HTTPS port of the API and the dashboard on a scheduler; 0: none")                       \
+	  "HTTPS port of the API and the dashboard on a scheduler; 0: none in the whole cluster")  \
 	X(network, FLAG, public_bind_to_any, "yes", 0, 1, PLAIN,                                   \
 	  "Serve HTTPS on all interfaces; no: only on the private address")                        \
 	X(network, LIST, public_names, "", 0, 4096, RELOAD,                                        \
@@ -226,8 +226,8 @@ enum { PLAIN = 0, SHARED = 1, RELOAD = 2, SECRET = 4, PAIRS = 8, IGNORED = 16 };
 	  "Minimum Raft election timeout; grows with measured delays; at least 3 * heartbeat_ms")  \
 	X(store, NUMBER, voters, "3", 1, 5, SHARED,                                                \
 	  "Target number of Raft voters: 1, 3 or 5")                                               \
-	X(store, LIST, witnesses, "any", 1, 1024, PLAIN,                                           \
-	  "Workers that may be witnesses: any, none or full node ids; set it on every scheduler")  \
+	X(store, LIST, witnesses, "any", 1, 1024, RELOAD,                                          \
+	  "Workers that may be witnesses: any, none or full node ids")                             \
 	X(store, FLAG, spread, "no", 0, 1, SHARED,                                                 \
 	  "Never put two voters on one machine; no: allow it if there are too few machines")       \
 	X(store, FLAG, shrink_on_stop, "no", 0, 1, PLAIN,                                          \
@@ -237,28 +237,28 @@ enum { PLAIN = 0, SHARED = 1, RELOAD = 2, SECRET = 4, PAIRS = 8, IGNORED = 16 };
 	X(store, NUMBER, confirm_after_s, "30", 0, 86400, PLAIN,                                   \
 	  "Time without a quorum before `witan director confirm-loss` is allowed; 0: none")        \
 	X(store, CHOICE, on_stop, "auto", 0, 0, RELOAD,                                            \
-	  "On stopping the director: hold (pause scheduling), hand-over, auto (hand over in a "    \
+	  "On stopping the director: hold (long pause), hand-over, auto (short; none in a "        \
 	  "cloud)")                                                                                \
-	X(store, NUMBER, hold_timeout_s, "900", 0, 31536000, PLAIN,                                \
-	  "Time for which scheduling stays paused for a stopped director; 0: no limit")            \
+	X(store, NUMBER, hold_timeout_s, "10", 0, 31536000, RELOAD,                                \
+	  "Longest pause for a stopped director; 0: no limit. The default is 900 with "            \
+	  "on_stop = hold")                                                                        \
 	X(store, FLAG, preferred, "no", 0, 1, PLAIN,                                               \
 	  "Switch the director role over to this scheduler after a failover")                      \
 	X(store, NUMBER, max_state_level, "0", 0, 1000, PLAIN,                                     \
 	  "Highest state level that this scheduler allows, to keep a downgrade open; 0: no limit") \
-	X(jobs, NUMBER, lease_s, "60", 1, 86400, SHARED,                                           \
+	X(jobs, NUMBER, lease_s, "60", 1, 86400, RELOAD,                                           \
 	  "Time for which a worker keeps restartable jobs running without contact to the "         \
 	  "director")                                                                              \
-	X(jobs, NUMBER, kill_after_s, "10", 0, 3600, SHARED,                                       \
+	X(jobs, NUMBER, kill_after_s, "10", 0, 3600, RELOAD,                                       \
 	  "Time from SIGTERM to SIGKILL when a job is stopped, up to half of lease_s; 0: none")    \
-	X(jobs, NUMBER, restart_grace_s, "90", 0, 3600, PLAIN,                                     \
-	  "Time for which jobs survive a restart of their node, as set on the director; "          \
-	  "0: lease_s")                                                                            \
-	X(jobs, NUMBER, outage_grace_s, "900", 0, 86400, PLAIN,                                    \
+	X(jobs, NUMBER, restart_grace_s, "90", 0, 3600, RELOAD,                                    \
+	  "Time for which jobs survive a restart of their node; 0: lease_s")                       \
+	X(jobs, NUMBER, outage_grace_s, "900", 0, 86400, RELOAD,                                   \
 	  "Longest time that a job survives a scheduler crash or awaits a lost worker; 0: lease_s") \
-	X(jobs, NUMBER, planned_outage_grace_s, "3600", 0, 86400, PLAIN,                           \
+	X(jobs, NUMBER, planned_outage_grace_s, "3600", 0, 86400, RELOAD,                          \
 	  "Time for which jobs survive an orderly stop that loses the quorum; 0: as after a "      \
 	  "crash")                                                                                 \
-	X(jobs, NUMBER, long_running_after_s, "86400", 1, 31536000, PLAIN, \
+	X(jobs, NUMBER, long_running_after_s, "86400", 1, 31536000, RELOAD, \
 	  "Age from which a job that has outlasted its estimate is not expected to end soon") \
 	X(jobs, TEXT, health_check, "", 0, CONFIG_PATH_MAX, RELOAD,                                \
 	  "Shell command that checks this worker; while it fails, the worker gets no new jobs")    \
@@ -276,17 +276,17 @@ enum { PLAIN = 0, SHARED = 1, RELOAD = 2, SECRET = 4, PAIRS = 8, IGNORED = 16 };
 	  "Run prolog and epilog as root, in secure mode") \
 	X(jobs, FLAG, private_tmpdir, "no", 0, 1, PLAIN, \
 	  "Give each attempt its own TMPDIR, which is removed at its end") \
-	X(jobs, NUMBER, max_lost_attempts, "5", 0, 1000000, PLAIN,                                 \
+	X(jobs, NUMBER, max_lost_attempts, "5", 0, 1000000, RELOAD,                                \
 	  "Attempts lost with their worker or keeper before a job fails; 0: no limit")                                                                           \
-	X(jobs, NUMBER, worker_expiry_s, "86400", 0, 31536000, PLAIN,                              \
+	X(jobs, NUMBER, worker_expiry_s, "86400", 0, 31536000, RELOAD,                             \
 	  "Time after which the director removes an absent worker without jobs; 0: never")      \
 	X(jobs, NUMBER, idle_leave_s, "0", 0, 31536000, RELOAD,                                    \
 	  "Time without jobs after which a dedicated worker leaves the cluster; 0: never")         \
-	X(jobs, NUMBER, history_jobs, "10000", 100, 1000000, PLAIN,                                \
+	X(jobs, NUMBER, history_jobs, "10000", 100, 1000000, RELOAD,                               \
 	  "Done and cancelled jobs that the director keeps, and as many array elements")           \
-	X(jobs, NUMBER, history_failed_jobs, "10000", 100, 1000000, PLAIN,                         \
+	X(jobs, NUMBER, history_failed_jobs, "10000", 100, 1000000, RELOAD,                        \
 	  "Failed and aborted jobs that the director keeps, and as many array elements")           \
-	X(jobs, NUMBER, history_keep_s, "604800", 60, 315360000, PLAIN,                            \
+	X(jobs, NUMBER, history_keep_s, "604800", 60, 315360000, RELOAD,                           \
 	  "Time after which the director deletes an ended job, even one with --keep")              \
 	X(jobs, SIZE, max_output, "0", 0, (1ull << 40), PLAIN,                              \
 	  "Output limit per stream, above which the head and the tail are kept; 0: none")       \
@@ -297,12 +297,12 @@ enum { PLAIN = 0, SHARED = 1, RELOAD = 2, SECRET = 4, PAIRS = 8, IGNORED = 16 };
 	X(jobs, FLAG, keep_unpacked, "no", 0, 1, IGNORED, "Has no effect")                         \
 	X(jobs, SIZE, files_max, "0", 0, (1ull << 50), PLAIN,                                      \
 	  "Total size limit for uploaded files on this node; 0: a tenth of the disk")              \
-	X(jobs, FLAG, share_uploads, "yes", 0, 1, PLAIN, \
-	  "Let workers pass uploaded files to each other; on the schedulers, no turns it off for all") \
+	X(jobs, FLAG, share_uploads, "yes", 0, 1, RELOAD, \
+	  "Let workers pass uploaded files to each other") \
 	X(jobs, SIZE, image_cache_max, "0", 0, (1ull << 50), PLAIN,                                \
 	  "Size limit for each owner's container images on this node; 0: a tenth of the disk")     \
 	X(jobs, CHOICE, job_isolation, "auto", 0, 0, PLAIN,                                        \
-	  "Give each owner's jobs a separate uid: auto (in secure mode under systemd), yes or no") \
+	  "Isolate jobs: yes, no or auto (other users' jobs; all in secure mode under systemd)") \
 	X(jobs, CHOICE, job_account, "default", 0, 0, PLAIN, \
 	  "Unix account of jobs: default (see job_isolation) or submitter, in secure mode") \
 	X(jobs, NUMBER, job_min_uid, "1000", 1, INT32_MAX, PLAIN, \
@@ -323,15 +323,15 @@ enum { PLAIN = 0, SHARED = 1, RELOAD = 2, SECRET = 4, PAIRS = 8, IGNORED = 16 };
 	  "Memory that each process of a job can lock: a size or unlimited; empty: inherited") \
 	X(jobs, TEXT, job_stack_size, "", 0, 32, PLAIN, \
 	  "Stack limit for each process of a job: a size or unlimited; empty: inherited") \
-	X(jobs, FLAG, distributed_execution, "yes", 0, 1, PLAIN,                                   \
-	  "Run jobs on all workers; no: only on schedulers. Set it on every scheduler")            \
+	X(jobs, FLAG, distributed_execution, "yes", 0, 1, RELOAD,                                  \
+	  "Run jobs on all workers; no: only on schedulers")                                       \
 	X(jobs, CHOICE, in_process_worker, "auto", 0, 0, PLAIN,                                    \
 	  "Run jobs on this scheduler: auto (only while there is no worker), yes or no")           \
 	X(jobs, FLAG, join_drained, "no", 0, 1, PLAIN,                                             \
 	  "Register with the cluster as drained, and take no jobs until `witan node enable`")      \
 	X(jobs, TEXT, job_user, "", 0, NAME_MAX_LEN, PLAIN,                                        \
-	  "User that jobs run as; empty: the node's user, except that root uses witan if it "      \
-	  "exists")                                                                                \
+	  "User that all jobs run as, which turns isolation off, except in secure mode under "     \
+	  "systemd")                                                                                \
 	X(jobs, TEXT, job_cgroup, "auto", 1, CONFIG_PATH_MAX, PLAIN,                               \
 	  "Parent cgroup for jobs: auto (the one that systemd delegates), none or a directory")    \
 	X(jobs, FLAG, require_cpu_limit, "yes", 0, 1, PLAIN,                                       \
@@ -368,13 +368,15 @@ enum config_discovery {
 enum config_store { CONFIG_STORE_EMBEDDED, CONFIG_STORE_ETCD, CONFIG_STORE_DYNAMODB };
 enum config_failure_detection { FAILURE_DETECTION_DEFAULT, FAILURE_DETECTION_FAST };
 enum config_on_stop { ON_STOP_AUTO, ON_STOP_HOLD, ON_STOP_HAND_OVER };
+#define ON_STOP_HOLD_S 900u /* the default of hold_timeout_s with ON_STOP_HOLD */
 enum config_in_process { IN_PROCESS_AUTO, IN_PROCESS_YES, IN_PROCESS_NO };
 enum config_job_account { JOB_ACCOUNT_DEFAULT, JOB_ACCOUNT_SUBMITTER };
 enum config_isolation { ISOLATION_AUTO, ISOLATION_YES, ISOLATION_NO };
 enum config_log_format { LOG_FORMAT_TEXT, LOG_FORMAT_JSON };
 
-/* The source of a value, in order of increasing precedence. */
-enum config_origin { ORIGIN_DEFAULT, ORIGIN_FILE, ORIGIN_ENVIRONMENT, ORIGIN_FLAG };
+/* The source of a value, in order of increasing precedence. Only `witan config show` has values
+ * from the cluster's policy (policy.h). */
+enum config_origin { ORIGIN_DEFAULT, ORIGIN_FILE, ORIGIN_ENVIRONMENT, ORIGIN_FLAG, ORIGIN_CLUSTER };
 
 enum setting_id {
 #define X(section, type, name, default_value, min, max, flags, help) SETTING_##name,
@@ -398,9 +400,10 @@ struct config {
 #define X(section, type, name, default_value, min, max, flags, help) CONFIG_FIELD_##type(name, max);
 	CONFIG_SETTINGS(X)
 #undef X
-	uint8_t origin[SETTING_COUNT];  /* enum config_origin */
-	uint32_t line[SETTING_COUNT];   /* line number, for ORIGIN_FILE */
-	char path[CONFIG_PATH_MAX + 1]; /* the file that was parsed last */
+	uint8_t origin[SETTING_COUNT];      /* enum config_origin */
+	uint32_t line[SETTING_COUNT];       /* line number, for ORIGIN_FILE */
+	char path[CONFIG_PATH_MAX + 1];     /* the file that was parsed last */
+	char key_path[CONFIG_PATH_MAX + 1]; /* of the cluster's key, once a command has read it */
 	/* The first error that config_parse_needed() skipped, or "". config_check() reports it. */
 	char skipped_error[CONFIG_ERROR_MAX];
 };
@@ -508,3 +511,8 @@ void config_socket(const struct config *c, char out[CONFIG_SOCKET_MAX + 1]);
  * last item. */
 bool config_next_item(const char **cursor, struct bytes *item);
 uint32_t config_item_count(const char *list);
+
+/* Whether job_isolation = auto covers every job once the cluster is secure. */
+bool config_isolates_all_if_secure(const struct config *c);
+/* Whether an admin has declared that, with job_isolation = no or a job_user for all jobs. */
+bool config_users_trust_each_other(const struct config *c);

@@ -8,6 +8,7 @@
 #include "core/config/database_config.h"
 #include "core/config/job_rlimits.h"
 #include "core/config/reserved_ids.h"
+#include "core/config/witness_list.h"
 #include "core/proto/node_info.h"
 #include "core/proto/release.h"
 #include "core/proto/resource_set.h"
@@ -153,8 +154,20 @@ static void check_timeouts(const struct config *c, struct verdict *v)
 		       c->election_ms, c->heartbeat_ms);
 	if (c->kill_after_s * 2ull > c->lease_s)
 		refuse(c, overriding(c, SETTING_kill_after_s, SETTING_lease_s), v,
-		       "kill_after_s = %u is more than half of lease_s = %u", c->kill_after_s,
-		       c->lease_s);
+		       KILL_AFTER_ERROR "%s", c->kill_after_s, c->lease_s,
+		       c->origin[SETTING_lease_s] == ORIGIN_DEFAULT
+			       ? ", the default; set lease_s here too, even if the cluster's is "
+				 "longer"
+			       : "");
+}
+
+static void check_witnesses(const struct config *c, struct verdict *v)
+{
+	char error[CONFIG_ERROR_MAX];
+	struct witness_list list;
+
+	if (witness_list_parse(c->witnesses, &list, error) != OK)
+		refuse(c, SETTING_witnesses, v, "%s", error);
 }
 
 static void check_log(const struct config *c, struct verdict *v)
@@ -473,6 +486,7 @@ enum err config_check(const struct config *c, char error[CONFIG_ERROR_MAX])
 	check_exec(c, &v);
 	check_ports(c, &v);
 	check_timeouts(c, &v);
+	check_witnesses(c, &v);
 	check_log(c, &v);
 	check_pairs(c, SETTING_labels, &v);
 	check_resources(c, &v);

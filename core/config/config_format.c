@@ -9,12 +9,7 @@
 
 #define PROTOCOL "1" /* nodes must agree on this to share work */
 
-/* For a value that is not stored as text. The longest is a set with all its choices. */
-struct value_storage {
-	char s[160];
-};
-
-static const char *const origin_names[] = {"default", "file", "environment", "flag"};
+static const char *const origin_names[] = {"default", "file", "environment", "flag", "cluster"};
 
 const char *config_origin_text(const struct config *c, enum setting_id id,
 			       char out[CONFIG_LOCATION_MAX])
@@ -38,13 +33,9 @@ static void format_set(const struct setting *setting, uint32_t mask, struct valu
 	}
 }
 
-/* The result may borrow from `c` or from `storage`. */
-static const char *value_text(const struct config *c, enum setting_id id,
+const char *config_value_text(const struct setting *setting, const void *field,
 			      struct value_storage *storage)
 {
-	const struct setting *setting = config_setting(id);
-	const void *field = (const char *)c + setting->offset;
-
 	switch (setting->type) {
 	case TYPE_NUMBER:
 		(void)snprintf(storage->s, sizeof(storage->s), "%u", *(const uint32_t *)field);
@@ -68,6 +59,14 @@ static const char *value_text(const struct config *c, enum setting_id id,
 		break;
 	}
 	return field;
+}
+
+static const char *value_text(const struct config *c, enum setting_id id,
+			      struct value_storage *storage)
+{
+	const struct setting *setting = config_setting(id);
+
+	return config_value_text(setting, (const char *)c + setting->offset, storage);
 }
 
 enum err config_get(const struct config *c, const char *name, char *out, size_t size)
@@ -167,7 +166,8 @@ static void add_name(char list[CONFIG_ERROR_MAX], const char *name)
 		text_append_item(list, CONFIG_ERROR_MAX, " ", name);
 }
 
-/* Values are compared as text, because a string field may hold stale bytes after its NUL. */
+/* Values are compared as text, because a string field may hold stale bytes after its NUL. An origin
+ * is copied even if the value stays: writing a default into the file is an edit of the policy. */
 void config_reload(struct config *c, const struct config *updated, struct config_changes *changes)
 {
 	struct value_storage old_value, new_value;
@@ -177,10 +177,9 @@ void config_reload(struct config *c, const struct config *updated, struct config
 		const struct setting *setting = config_setting((enum setting_id)i);
 
 		if (strcmp(value_text(c, (enum setting_id)i, &old_value),
-			   value_text(updated, (enum setting_id)i, &new_value)) == 0)
-			continue;
-		add_name(setting->flags & RELOAD ? changes->applied : changes->need_restart,
-			 setting->name);
+			   value_text(updated, (enum setting_id)i, &new_value)) != 0)
+			add_name(setting->flags & RELOAD ? changes->applied : changes->need_restart,
+				 setting->name);
 		if (!(setting->flags & RELOAD))
 			continue;
 		memcpy((char *)c + setting->offset, (const char *)updated + setting->offset,

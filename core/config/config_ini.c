@@ -9,6 +9,7 @@
 #include "core/base/text_value.h"
 #include "core/config/config_internal.h"
 #include "core/config/ini.h"
+#include "core/config/policy.h"
 
 static const char *const sections[] = {"node", "network", "discovery", "gossip", "store",
 				       "jobs", "log",     "client",    NULL};
@@ -184,7 +185,8 @@ enum err config_write_default(struct buffer *out)
 		}
 		if (err != OK)
 			break;
-		(void)snprintf(text, sizeof(text), "\n# %s\n#%s =%s%s\n", setting->help,
+		(void)snprintf(text, sizeof(text), "\n# %s%s\n#%s =%s%s\n", setting->help,
+			       policy_includes(setting->id) ? " (cluster policy)" : "",
 			       setting->name, setting->default_value[0] ? " " : "",
 			       setting->default_value);
 		err = buffer_append(out, bytes_str(text));

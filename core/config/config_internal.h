@@ -11,6 +11,18 @@ struct config_source {
 
 #define CONFIG_FIELD_MAX    8448u /* fits the largest field, a list of hosts */
 #define CONFIG_LOCATION_MAX (CONFIG_PATH_MAX + 32u)
+#define KILL_AFTER_ERROR    "kill_after_s = %u is more than half of lease_s = %u"
+
+/* For a value that is not stored as text. The longest is a set with all its choices. */
+struct value_storage {
+	char s[160];
+};
+
+/* The result may borrow from `field` or from `storage`. */
+const char *config_value_text(const struct setting *setting, const void *field,
+			      struct value_storage *storage);
+/* The reverse, into a field of the setting's type. */
+MUST_USE enum err config_parse_value(const struct setting *setting, const char *text, void *field);
 
 /* Validate `value` and store it, unless a source of higher precedence has set the setting. */
 MUST_USE enum err config_apply(struct config *c, const struct setting *setting, const char *value,

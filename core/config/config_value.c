@@ -322,6 +322,18 @@ static void apply_detection_profile(struct config *c)
 	}
 }
 
+static void apply_hold_default(struct config *c)
+{
+	const struct setting *setting = config_setting(SETTING_hold_timeout_s);
+	const struct config_source source = {.origin = ORIGIN_DEFAULT, .location = "default"};
+	char error[CONFIG_ERROR_MAX];
+
+	if (c->on_stop != ON_STOP_HOLD)
+		must_ok(config_apply(c, setting, setting->default_value, &source, error));
+	else if (c->origin[SETTING_hold_timeout_s] == ORIGIN_DEFAULT)
+		c->hold_timeout_s = ON_STOP_HOLD_S;
+}
+
 enum err config_apply(struct config *c, const struct setting *setting, const char *value,
 		      const struct config_source *source, char error[CONFIG_ERROR_MAX])
 {
@@ -354,7 +366,20 @@ enum err config_apply(struct config *c, const struct setting *setting, const cha
 	c->line[id] = source->line;
 	if (id == SETTING_failure_detection)
 		apply_detection_profile(c);
+	if (id == SETTING_on_stop)
+		apply_hold_default(c);
 	return OK;
+}
+
+enum err config_parse_value(const struct setting *setting, const char *text, void *field)
+{
+	char error[CONFIG_ERROR_MAX];
+	struct config_field f = {.setting = setting, .location = "", .error = error};
+	const enum err err = parse_unquoted(&f, text);
+
+	if (err == OK)
+		memcpy(field, f.data, setting->size);
+	return err;
 }
 
 void config_init(struct config *c)

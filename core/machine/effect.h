@@ -42,7 +42,11 @@ enum effect_kind {
 	EFFECT_MULTICAST_REJOIN,
 	EFFECT_FRAME,      /* frame: send it to a peer, connecting if needed; may be lost */
 	EFFECT_CLOSE_LINK, /* frame.peer, purpose */
-	EFFECT_APPEND,     /* disk, as are the next six; see above */
+	/* frame.peer, purpose: if the peer's host has acknowledged all bytes that were written to
+	 * the link's connection, EVENT_LINK_ACKED follows; otherwise nothing does. The node passes
+	 * it to its drivers with frame.peer.link set. */
+	EFFECT_CHECK_LINK,
+	EFFECT_APPEND, /* disk, as are the next six; see above */
 	EFFECT_SYNC,
 	EFFECT_PUT,
 	EFFECT_TRUNCATE,
@@ -86,6 +90,7 @@ struct spawn_request {
 	const char *stderr_path;
 	const char *cgroup;  /* "" for none */
 	uint64_t max_output; /* bytes per stream, kept as head and tail; 0: no limit */
+	bool output_is_log;  /* keep only the tail, and wait for no reader */
 	uint64_t spool_max;  /* for the output of all children; 0: no limit */
 	/* CLOCK_BOOTTIME after which the child must not start; UINT64_MAX for no deadline */
 	uint64_t start_deadline_us;

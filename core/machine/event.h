@@ -27,19 +27,20 @@ struct peer {
 
 enum event_kind {
 	/* --- For any core --- */
-	EVENT_WAKE,      /* the core's deadline may have passed; spurious wake-ups are harmless */
-	EVENT_DATAGRAM,  /* a decrypted datagram */
-	EVENT_BEACON,    /* a decrypted multicast beacon */
-	EVENT_MULTICAST, /* multicast became available (again), or failed with `err` */
-	EVENT_LINK,      /* a connection to a peer went up or down */
-	EVENT_FRAME,     /* a decrypted frame from a sender permitted to send its type */
-	EVENT_DISK,      /* a SYNC, PUT, TRUNCATE, REMOVE or RENAME with a token completed */
-	EVENT_READ,      /* EFFECT_READ completed; a short read means end of file */
-	EVENT_VERIFIED,  /* EFFECT_VERIFY completed */
-	EVENT_RESOLVED,  /* EFFECT_RESOLVE completed */
-	EVENT_FETCHED,   /* EFFECT_FETCH completed (core/proto/fetch.h) */
-	EVENT_KEEPER,    /* the keeper connected, sent a message or disconnected */
-	EVENT_SIGNAL,    /* see enum node_signal */
+	EVENT_WAKE,       /* the core's deadline may have passed; spurious wake-ups are harmless */
+	EVENT_DATAGRAM,   /* a decrypted datagram */
+	EVENT_BEACON,     /* a decrypted multicast beacon */
+	EVENT_MULTICAST,  /* multicast became available (again), or failed with `err` */
+	EVENT_LINK,       /* a connection to a peer went up or down */
+	EVENT_LINK_ACKED, /* link.peer, purpose: see EFFECT_CHECK_LINK */
+	EVENT_FRAME,      /* a decrypted frame from a sender permitted to send its type */
+	EVENT_DISK,       /* a SYNC, PUT, TRUNCATE, REMOVE or RENAME with a token completed */
+	EVENT_READ,       /* EFFECT_READ completed; a short read means end of file */
+	EVENT_VERIFIED,   /* EFFECT_VERIFY completed */
+	EVENT_RESOLVED,   /* EFFECT_RESOLVE completed */
+	EVENT_FETCHED,    /* EFFECT_FETCH completed (core/proto/fetch.h) */
+	EVENT_KEEPER,     /* the keeper connected, sent a message or disconnected */
+	EVENT_SIGNAL,     /* see enum node_signal */
 	EVENT_NOTIFICATION, /* from another core of this node */
 	/* --- Only from the drivers to the node --- */
 	EVENT_PACKET,    /* an encrypted datagram arrived */
@@ -193,6 +194,7 @@ struct event {
 			bool is_short_of_memory; /* it was killed because the worker's ran out */
 			bool setup_failed;       /* see START_FAULT_SETUP */
 			bool has_timed_out;      /* see COMMAND_TIMED_OUT */
+			bool is_unhealthy;       /* see COMMAND_UNHEALTHY */
 			struct bytes
 				missing_outputs; /* with the next three: a struct output_gaps */
 			struct bytes unwritten_outputs;

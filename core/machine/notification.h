@@ -142,7 +142,8 @@ struct notification {
 			uint64_t boot;
 		} stale_boot;
 		struct {
-			bool hand_over; /* transfer the director role instead of holding it */
+			bool hand_over;  /* transfer the director role instead of holding it */
+			uint32_t hold_s; /* how long to hold it otherwise; 0 for no limit */
 		} stop;
 	};
 };

@@ -410,6 +410,7 @@ void outbox_add(struct outbox *outbox, const struct effect *effect)
 		break;
 	case EFFECT_MULTICAST_REJOIN:
 	case EFFECT_CLOSE_LINK:
+	case EFFECT_CHECK_LINK:
 	case EFFECT_EXIT:
 	case EFFECT_HANGUP:
 		break;
@@ -446,6 +447,11 @@ void outbox_frame(struct outbox *outbox, const struct peer *to, enum link_purpos
 void outbox_close_link(struct outbox *outbox, const struct peer *peer, enum link_purpose purpose)
 {
 	ADD_EFFECT(outbox, EFFECT_CLOSE_LINK, .frame = {.peer = *peer, .purpose = purpose});
+}
+
+void outbox_check_link(struct outbox *outbox, const struct peer *peer, enum link_purpose purpose)
+{
+	ADD_EFFECT(outbox, EFFECT_CHECK_LINK, .frame = {.peer = *peer, .purpose = purpose});
 }
 
 void outbox_append(struct outbox *outbox, const char *file, uint64_t offset, struct bytes body,

@@ -49,6 +49,7 @@ void outbox_multicast_rejoin(struct outbox *outbox);
 void outbox_frame(struct outbox *outbox, const struct peer *to, enum link_purpose purpose,
 		  uint8_t type, uint64_t request_id, struct bytes body);
 void outbox_close_link(struct outbox *outbox, const struct peer *peer, enum link_purpose purpose);
+void outbox_check_link(struct outbox *outbox, const struct peer *peer, enum link_purpose purpose);
 void outbox_append(struct outbox *outbox, const char *file, uint64_t offset, struct bytes body,
 		   uint32_t reserve);
 void outbox_sync(struct outbox *outbox, const char *file, uint64_t token);

@@ -8,6 +8,8 @@
  * upwards, and never reach them. */
 #define LEAVE_CHECK_REQUEST_ID   UINT64_MAX
 #define MEMBER_SEARCH_REQUEST_ID (UINT64_MAX - 1)
+#define POLICY_REQUEST_IDS       (UINT64_C(0xfffffffe) << 32) /* with any lower half */
+#define HTTPS_STATUS_REQUEST_ID  (UINT64_MAX - 2)
 
 /* A response that does not fit in a frame is replaced with an error. */
 void outbox_respond(struct outbox *outbox, const struct peer *to, enum link_purpose purpose,

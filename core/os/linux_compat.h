@@ -3,11 +3,13 @@
 #pragma once
 
 #include <fcntl.h>
+#include <linux/audit.h>
 #include <linux/sched.h>
 #include <linux/seccomp.h>
 #include <netinet/in.h>
 #include <stdint.h>
 #include <sys/mount.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
@@ -34,6 +36,25 @@
 #ifndef SYS_mount_setattr
 #define SYS_mount_setattr 442
 #endif
+#ifndef SYS_landlock_create_ruleset
+#define SYS_landlock_create_ruleset 444
+#define SYS_landlock_restrict_self  446
+#endif
+
+/* As seccomp names it. */
+#if defined(__x86_64__)
+#define LINUX_NATIVE_ABI AUDIT_ARCH_X86_64
+#elif defined(__aarch64__)
+#define LINUX_NATIVE_ABI AUDIT_ARCH_AARCH64
+#elif defined(__powerpc64__)
+#define LINUX_NATIVE_ABI AUDIT_ARCH_PPC64LE
+#elif defined(__riscv)
+#define LINUX_NATIVE_ABI AUDIT_ARCH_RISCV64
+#elif defined(__s390x__)
+#define LINUX_NATIVE_ABI AUDIT_ARCH_S390X
+#else
+#define LINUX_NATIVE_ABI 0
+#endif
 
 #ifndef AT_RECURSIVE
 #define AT_RECURSIVE 0x8000
@@ -56,12 +77,17 @@
 #ifndef MOVE_MOUNT_F_EMPTY_PATH
 #define MOVE_MOUNT_F_EMPTY_PATH 0x00000004
 #define MOVE_MOUNT_T_SYMLINKS   0x00000010
+#define MOVE_MOUNT_T_EMPTY_PATH 0x00000040
 #endif
 #ifndef OPEN_TREE_CLONE
 #define OPEN_TREE_CLONE   1
 #define OPEN_TREE_CLOEXEC O_CLOEXEC
 #endif
+#ifndef STATX_ATTR_MOUNT_ROOT
+#define STATX_ATTR_MOUNT_ROOT 0x00002000
+#endif
 #ifndef RESOLVE_IN_ROOT
+#define RESOLVE_NO_XDEV 0x01
 #define RESOLVE_IN_ROOT 0x10
 #endif
 
@@ -93,6 +119,12 @@ struct seccomp_notif_resp {
 struct linux_clone_args {
 	uint64_t flags, pidfd, child_tid, parent_tid, exit_signal, stack, stack_size, tls;
 	uint64_t set_tid, set_tid_size, cgroup;
+};
+
+#define LINUX_LANDLOCK_SCOPE_ABSTRACT 1u /* of Unix sockets */
+
+struct linux_landlock_ruleset_attr {
+	uint64_t handled_access_fs, handled_access_net, scoped;
 };
 
 struct linux_open_how {

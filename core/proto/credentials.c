@@ -302,7 +302,8 @@ CODEC(credentials_request,
       FIELD_CUSTOM(certificate, certificate),
       FIELD_U64(saved_digest),
       FIELD_BIN(invite, INVITE_LEN_MAX),
-      FIELD_BIN(bundle, TRUST_BUNDLE_MAX));
+      FIELD_BIN(bundle, TRUST_BUNDLE_MAX),
+      FIELDS_IF_SET(FIELD_BOOL(or_spare)));
 
 enum err credentials_grant_encode(const struct credentials *issuer, const uint8_t node_key[32],
 				  uint8_t roles, struct buffer *out)

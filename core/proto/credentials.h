@@ -71,6 +71,7 @@ struct credentials_request {
 	uint64_t saved_digest; /* of the bundle that is on the caller's disk; 0 if none */
 	struct bytes invite;   /* a new node's secret, or empty */
 	struct bytes bundle;   /* the caller's, if the scheduler seems to be behind; or empty */
+	bool or_spare;         /* with `invite`: see struct invite_request */
 };
 
 MUST_USE enum err credentials_request_encode(const struct credentials_request *request,

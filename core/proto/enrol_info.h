@@ -1,6 +1,6 @@
 /* The response to RPC_ENROL_INFO: what any member tells a machine that wants to enrol.
  *
- *     [scheduler count, store, [address...]] */
+ *     [scheduler count, store, [address...], takes_spares] */
 #pragma once
 
 #include "core/base/pack.h"
@@ -13,6 +13,7 @@ struct enrol_info {
 	char store[32];                          /* a scheduler's `store` setting; "" on a worker */
 	struct addr addrs[ENROL_INFO_ADDRS_MAX]; /* RPC addresses of live schedulers */
 	uint32_t addr_count;
+	bool takes_spares; /* the cluster calls spares up, and counts those of `witan init`'s invite */
 };
 
 MUST_USE enum err enrol_info_encode(const struct enrol_info *info, struct buffer *out);

@@ -1,4 +1,4 @@
-/* Codecs of the messages between a scheduler and witan-http. */
+/* Codecs of the messages between a node and witan-http. */
 #include "core/proto/https_status.h"
 
 #include "core/base/codec.h"
@@ -10,7 +10,8 @@ CODEC_TABLE(https_settings, https_settings,
 	    FIELD_STR(names),
 	    FIELD_STR(cert_file),
 	    FIELD_STR(key_file),
-	    FIELD_STR(proxies));
+	    FIELD_STR(proxies),
+	    FIELDS_IF_SET(FIELD_FIXED(relay_key), FIELD_BOOL(is_relay)));
 CODEC_ENCODER(https_settings, https_settings);
 
 /* In place, to leave no copy of the seed on the stack. */
@@ -36,4 +37,10 @@ CODEC(https_status,
       FIELD_STR(ca_pem),
       FIELD_U64(expires_us),
       FIELD_STR(error),
-      FIELD_BOOL(failure_is_warning));
+      FIELD_BOOL(failure_is_warning),
+      FIELDS_IF_SET(FIELD_STR(certified_name), FIELD_U64(relay_key_id)));
+
+CODEC(https_status_request, FIELDS_IF_SET(FIELD_BOOL(sender_has_changed)));
+
+CODEC_TABLE(https_scheduler, https_scheduler, FIELD_ADDR(addr), FIELD_STR(certified_name));
+CODEC(https_schedulers, FIELD_LIST(items, count, https_scheduler));

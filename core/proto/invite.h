@@ -17,8 +17,12 @@
 #define INVITE_ID_LEN       12u
 #define INVITE_DEFAULT_PORT 8081u
 #define INVITE_ANY_ROLE     (ROLE_SCHEDULER | ROLE_WORKER)
-/* The invite that `witan init --secure` prints lasts this long after the cluster's first start. */
+/* The invite that `witan init` prints lasts this long after the cluster's first start. */
 #define INVITE_FIRST_TTL_S 3600u
+/* New machines become schedulers until there are this many, enough to survive the loss of one. */
+#define SCHEDULERS_WANTED 3u
+/* An invite for any role gives a scheduler's keys to this many machines: five with the founder. */
+#define INVITE_SCHEDULERS_MAX 4u
 
 struct invite {
 	/* Shared-key mode encodes only the first key. Secure mode has the enrolment keyring. */

@@ -27,6 +27,8 @@
 	X(STATUS_SELF_TEST_DETAIL, TEXT, "self_test_detail", IN_WIDE, NO_API) \
 	X(STATUS_LIMITS, TEXT, "limits", IN_WIDE, NO_API) \
 	X(STATUS_ISOLATION, TEXT, "isolation", IN_WIDE, NO_API) \
+	X(STATUS_OTHER_USERS, TEXT, "other_users", IN_CLIENT, NO_API) \
+	X(STATUS_ISOLATION_PROBLEM, TEXT, "isolation_problem", IN_CLIENT, NO_API) \
 	X(STATUS_IMAGES, NUMBER, "image_capabilities", IN_CLIENT, NO_API) \
 	X(STATUS_RUNS_AS, TEXT, "runs_as", IN_WIDE, NO_API) \
 	X(STATUS_LAUNCHER_PROBLEM, TEXT, "launcher_problem", IN_CLIENT, NO_API) \
@@ -83,7 +85,9 @@ extern const struct column_view status_view;
 	X(MEMBER_MACHINE, TEXT, "machine", IN_WIDE, NO_API) \
 	X(MEMBER_INCARNATION, NUMBER, "incarnation", IN_WIDE, \
 	  API("incarnation", "Its SWIM incarnation number", .required = true)) \
-	X(MEMBER_FINGERPRINT, TEXT, "fingerprint", IN_WIDE, NO_API)
+	X(MEMBER_FINGERPRINT, TEXT, "fingerprint", IN_WIDE, NO_API) \
+	X(MEMBER_MAY_SCHEDULE, BOOL, "may_schedule", IN_JSON, \
+	  API("may_schedule", "It is a scheduler or a spare; null if unknown, with a shared key"))
 enum member_column { MEMBER_COLUMNS(COLUMN_ENUM) };
 extern const struct column member_columns[];
 extern const struct column_view member_view;

@@ -19,6 +19,11 @@ bool node_roles_are_swapped(uint32_t before, uint32_t after)
 	       (before == ROLE_WORKER && (after & ROLE_SCHEDULER));
 }
 
+bool node_info_may_schedule(const struct node_info *info)
+{
+	return ((info->roles | info->certificate.roles) & ROLE_SCHEDULER) != 0;
+}
+
 const char *node_role_name(uint32_t roles)
 {
 	if (roles & ROLE_SCHEDULER)

@@ -52,6 +52,8 @@ struct node_info {
 	uint8_t signature[64];
 };
 
+/* True for a scheduler, and for a worker with a scheduler's certificate, which is a spare. */
+bool node_info_may_schedule(const struct node_info *info);
 /* Fill in info->signature. `secret` is the libsodium secret key for info->public_key. Fails with
  * ERR_MALFORMED if other nodes would reject the record. */
 MUST_USE enum err node_info_sign(struct node_info *info, const uint8_t secret[64],

@@ -79,6 +79,7 @@ CODEC(recovery_request,
       FIELD_BOOL(execute),
       FIELD_U64(digest),
       FIELD_OF_MESSAGE(names),
+      FIELDS_IF_SET(FIELD_BOOL(force)),
       ALLOW_TRAILING_BYTES);
 
 CODEC(recovery_response,

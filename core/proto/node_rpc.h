@@ -112,13 +112,14 @@ MUST_USE enum err query_progress_decode(struct bytes body, struct query_progress
 
 /* RPC_CONFIRM_LOSS and RPC_RETIRE take two rounds. The first only describes what would happen. The
  * second sets `execute` and repeats the digest of the first response, and is refused if the
- * situation has changed in between. Encoded as [execute, digest, [name, ...]]. */
+ * situation has changed in between. Encoded as [execute, digest, [name, ...], force if set]. */
 struct recovery_request {
 	bool execute;
 	uint64_t digest;
 	uint32_t name_count;
 	/* The lost nodes, or the id of the generation or store to retire. */
 	char names[STORE_REPLICAS_MAX][NAME_MAX_LEN + 1];
+	bool force; /* confirm a loss although a reachable node has newer entries */
 };
 
 MUST_USE enum err recovery_request_encode(const struct recovery_request *request,

@@ -53,6 +53,8 @@ struct rpc_method_info {
 	enum rpc_cost cost;
 	bool may_name_node; /* ROUTE_LOCAL: goes to the node named in the request, if any */
 	bool for_worker;    /* ROUTE_NODE: the node's worker serves it */
+	/* It changes the scheduler that receives it, so no other may stand in for the one addressed. */
+	bool changes_receiver;
 	/* The state level that the request needs, whatever its fields (sched/state/schema_version.h).
 	 * Below it, the director refuses the request as a conflict. */
 	uint32_t level;
@@ -91,8 +93,9 @@ struct rpc_method_info {
 	X(RPC_PROBLEMS, 42, ROUTE_SCHEDULER, ACCESS_VIEWER, .peer = PEER_WORKER,                        \
 	  .repeatable = true)                                                                           \
 	X(RPC_NODE_PROBLEMS, 43, ROUTE_LOCAL, ACCESS_VIEWER, .repeatable = true)                        \
-	/* -> https_status */                                                                           \
-	X(RPC_HTTPS_STATUS, 13, ROUTE_LOCAL, ACCESS_VIEWER, .repeatable = true)                         \
+	/* https_status_request -> https_status */                                                      \
+	X(RPC_HTTPS_STATUS, 13, ROUTE_LOCAL, ACCESS_VIEWER, .peer = PEER_WORKER,                        \
+	  .repeatable = true)                                                                           \
 	/* udp_check_request -> udp_check_response */                                                   \
 	X(RPC_UDP_CHECK, 11, ROUTE_LOCAL, ACCESS_NONE, .peer = PEER_GUEST)                              \
 	/* -> network coordinate (gossip/vivaldi.h) */                                                  \
@@ -115,11 +118,17 @@ struct rpc_method_info {
 	/* drill_request -> the epoch, or role_change */                                                \
 	X(RPC_DRILL, 29, ROUTE_DIRECTOR, ACCESS_ADMIN, .cost = COST_SLOW, .keyed = true)                \
 	/* recovery_request -> recovery_response */                                                     \
-	X(RPC_CONFIRM_LOSS, 7, ROUTE_LOCAL, ACCESS_ADMIN, .cost = COST_SLOW)                            \
+	X(RPC_CONFIRM_LOSS, 7, ROUTE_LOCAL, ACCESS_ADMIN, .cost = COST_SLOW,                            \
+	  .changes_receiver = true)                                                                     \
 	/* recovery_request -> recovery_response */                                                     \
-	X(RPC_RETIRE, 9, ROUTE_LOCAL, ACCESS_ADMIN, .cost = COST_SLOW)                                  \
+	X(RPC_RETIRE, 9, ROUTE_LOCAL, ACCESS_ADMIN, .cost = COST_SLOW, .changes_receiver = true)        \
 	/* backup_request -> backup_response; the session is valid on one node only */                  \
 	X(RPC_BACKUP, 95, ROUTE_DIRECTOR, ACCESS_ADMIN)                                                 \
+	/* -> policy_status (sched/api/policy.h) */                                                     \
+	X(RPC_POLICY, 210, ROUTE_LOCAL, ACCESS_VIEWER, .repeatable = true)                              \
+	/* policy_change -> nothing */                                                                  \
+	X(RPC_POLICY_CHANGE, 211, ROUTE_DIRECTOR, ACCESS_ADMIN, .privileged = true,                     \
+	  .repeatable = true, .level = 10)                                                              \
 	/* audit_request -> listing */                                                                  \
 	X(RPC_AUDIT, 28, ROUTE_DIRECTOR, ACCESS_ADMIN, .repeatable = true)                              \
                                                                                                         \
@@ -155,6 +164,8 @@ struct rpc_method_info {
 	X(RPC_JOB_STATS, 86, ROUTE_DIRECTOR, ACCESS_VIEWER, .repeatable = true)                         \
 	/* job_event_cursor -> job_events_page */                                                       \
 	X(RPC_JOB_EVENTS, 87, ROUTE_DIRECTOR, ACCESS_VIEWER, .repeatable = true)                        \
+	/* holders_query -> listing */                                                                  \
+	X(RPC_HOLDERS, 88, ROUTE_DIRECTOR, ACCESS_VIEWER, .repeatable = true)                           \
 	/* job_wait_request -> job_status, once it changes */                                           \
 	X(RPC_JOB_WAIT, 25, ROUTE_DIRECTOR, ACCESS_VIEWER, .repeatable = true,                          \
 	  .cost = COST_LONG_POLL)                                                                       \

@@ -6,6 +6,7 @@
 
 /* RPC_STATUS, column "role". */
 #define ROLE_TEXT_SCHEDULER "scheduler"
+#define ROLE_TEXT_WORKER    "worker"
 #define ROLE_TEXT_MEMBER    "member"
 
 /* RPC_STATUS, column "replica". The reason follows. */

@@ -6,6 +6,7 @@
 #include <strings.h>
 #include <unistd.h>
 
+#include "core/base/bytes_ops.h"
 #include "core/base/must.h"
 #include "net/https_client/system_ca.h"
 
@@ -23,13 +24,22 @@ static size_t on_body(const char *data, size_t size, size_t count, void *context
 	return buffer_append(&t->body, bytes_of(data, size * count)) == OK ? size * count : 0;
 }
 
+static bool is_named(struct bytes name, const char *expected)
+{
+	return name.len == strlen(expected) &&
+	       strncasecmp((const char *)name.data, expected, name.len) == 0;
+}
+
 static size_t on_header(const char *data, size_t size, size_t count, void *context)
 {
-	static const char name[] = "Witan-Version:";
 	struct https_call *t = context;
+	struct bytes value;
+	const struct bytes name = bytes_split(bytes_of(data, size * count), ':', &value);
 
-	if (size * count >= strlen(name) && strncasecmp(data, name, strlen(name)) == 0)
+	if (is_named(name, "Witan-Version"))
 		t->names_version = true;
+	if (t->schedulers && is_named(name, "Witan-Schedulers") && value.len < LEARNED_LIST_SIZE)
+		(void)bytes_to_string(value, t->schedulers, LEARNED_LIST_SIZE);
 	return size * count;
 }
 
@@ -69,19 +79,39 @@ static bool is_loopback(const char *address)
 	       !strncmp(address, "[::1]:", 6);
 }
 
+/* For NAME@IP:PORT, the name is what the certificate must have, and is never resolved. */
+static void set_destination(struct https_call *t, const char *path)
+{
+	const char *at = strchr(t->address, '@');
+	const char *destination = at ? at + 1 : t->address;
+	char text[LEARNED_ADDRESS_SIZE + 32];
+
+	if (at) {
+		snprintf(text, sizeof(text), "::%s", destination);
+		t->connect_to = curl_slist_append(NULL, text);
+		must(t->connect_to);
+		curl_easy_setopt(t->easy, CURLOPT_CONNECT_TO, t->connect_to);
+		snprintf(text, sizeof(text), "https://%.*s%s%s", (int)(at - t->address), t->address,
+			 strrchr(destination, ':'), path);
+	} else {
+		snprintf(text, sizeof(text), "https://%s%s", destination, path);
+	}
+	curl_easy_setopt(t->easy, CURLOPT_URL, text);
+	if (is_loopback(destination))
+		curl_easy_setopt(t->easy, CURLOPT_PROXY, "");
+}
+
 void https_call_open(struct https_call *t, CURLM *multi, const struct endpoint *endpoint,
 		     const char *path, size_t body_max)
 {
 	const curl_version_info_data *libcurl = curl_version_info(CURLVERSION_NOW);
-	char url[REMOTE_ADDRESS_SIZE + 32];
 	CURL *easy = curl_easy_init();
 
 	must(easy);
 	*t = (struct https_call){
 		.multi = multi, .easy = easy, .address = endpoint->address, .repeatable = true};
 	buffer_init(&t->body, body_max);
-	snprintf(url, sizeof(url), "https://%s%s", endpoint->address, path);
-	curl_easy_setopt(easy, CURLOPT_URL, url);
+	set_destination(t, path);
 	curl_easy_setopt(easy, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
 	curl_easy_setopt(easy, CURLOPT_SSLVERSION, (long)CURL_SSLVERSION_TLSv1_2);
 	if (endpoint->ca_file) {
@@ -91,8 +121,6 @@ void https_call_open(struct https_call *t, CURLM *multi, const struct endpoint *
 	} else if (!libcurl->cainfo && !libcurl->capath && access(system_ca_file(), F_OK) == 0) {
 		curl_easy_setopt(easy, CURLOPT_CAINFO, system_ca_file());
 	}
-	if (is_loopback(endpoint->address))
-		curl_easy_setopt(easy, CURLOPT_PROXY, "");
 	curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L);
 #if CURL_AT_LEAST_VERSION(7, 87, 0)
 	curl_easy_setopt(easy, CURLOPT_QUICK_EXIT, 1L); /* do not wait for a slow DNS thread */
@@ -105,6 +133,8 @@ void https_call_open(struct https_call *t, CURLM *multi, const struct endpoint *
 	curl_easy_setopt(easy, CURLOPT_WRITEDATA, t);
 	curl_easy_setopt(easy, CURLOPT_HEADERFUNCTION, on_header);
 	curl_easy_setopt(easy, CURLOPT_HEADERDATA, t);
+	curl_easy_setopt(easy, CURLOPT_SUPPRESS_CONNECT_HEADERS,
+			 1L); /* a proxy's are not verified */
 	curl_easy_setopt(easy, CURLOPT_DEBUGFUNCTION, on_trace);
 	curl_easy_setopt(easy, CURLOPT_DEBUGDATA, t);
 	curl_easy_setopt(easy, CURLOPT_VERBOSE, 1L);
@@ -131,6 +161,7 @@ void https_call_close(struct https_call *t)
 		return;
 	curl_multi_remove_handle(t->multi, t->easy);
 	curl_easy_cleanup(t->easy);
+	curl_slist_free_all(t->connect_to);
 	buffer_fini(&t->body);
 	*t = (struct https_call){0};
 }

@@ -8,7 +8,7 @@
 
 /* A scheduler or load balancer, and how to verify it. */
 struct endpoint {
-	const char *address;
+	const char *address; /* given or learned */
 	const char *ca_file; /* NULL for the system's CAs */
 	/* The CA is the cluster's own. It signs for schedulers only, so any name is acceptable. */
 	bool pinned;
@@ -24,6 +24,9 @@ struct https_call {
 	bool proxied;       /* the environment named a proxy for this address */
 	bool done;          /* `result` is valid */
 	bool names_version; /* the response has the header Witan-Version */
+	/* Optional. Gets the header Witan-Schedulers, and has LEARNED_LIST_SIZE bytes. */
+	char *schedulers;
+	struct curl_slist *connect_to;
 	CURLcode result;
 	char detail[CURL_ERROR_SIZE];
 };

@@ -11,10 +11,11 @@
 /* Outlasts one lost DNS query (5 s), yet finds a silent server before a command gives up (10 s). */
 #define PROBE_TIMEOUT_MS 7000L
 
-void probe_init(struct probe *p, CURLM *multi, const struct remote_config *config, uint32_t index)
+void probe_init(struct probe *p, CURLM *multi, const struct remote_config *config,
+		const char *address)
 {
 	*p = (struct probe){.config = config, .multi = multi, .ca_fd = -1};
-	p->endpoint.address = config->addresses.items[index];
+	p->endpoint.address = address;
 	p->endpoint.ca_file = config->ca_file[0] ? config->ca_file : NULL;
 }
 

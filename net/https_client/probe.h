@@ -20,7 +20,8 @@ struct probe {
 	char error[RPC_ERROR_MAX];
 };
 
-void probe_init(struct probe *p, CURLM *multi, const struct remote_config *config, uint32_t index);
+void probe_init(struct probe *p, CURLM *multi, const struct remote_config *config,
+		const char *address);
 void probe_fini(struct probe *p);
 /* Does nothing while the probe is running. */
 void probe_start(struct probe *p);

@@ -1,4 +1,4 @@
-/* Addresses are tried in order, with overlap as in Happy Eyeballs (RFC 8305). The first that is
+/* The given addresses are tried and then the learned ones, with overlap as in Happy Eyeballs (RFC 8305). The first that is
  * ready wins. If none is, one that responds will do: `status` and `confirm-loss` need no director. */
 #include "net/https_client/selector.h"
 
@@ -14,11 +14,28 @@
 /* One check may just fall into an election. */
 #define NOT_READY_CHECKS_MAX 2u
 
+static void add_address(struct selector *s, const char **order, const char *address,
+			const char *preferred)
+{
+	uint32_t at = s->count++;
+
+	for (; at > 0 && !strcmp(address, preferred); at--)
+		order[at] = order[at - 1];
+	order[at] = address;
+}
+
 void selector_init(struct selector *s, CURLM *multi, const struct remote_config *config)
 {
-	*s = (struct selector){.count = config->addresses.count};
+	const char *order[SELECTOR_PROBES_MAX];
+
+	*s = (struct selector){0};
+	for (uint32_t i = 0; i < config->addresses.count; i++)
+		add_address(s, order, config->addresses.items[i], config->preferred);
+	for (uint32_t i = 0; i < config->learned.count && !config->inspect; i++)
+		if (!remote_addresses_contain(&config->addresses, config->learned.items[i]))
+			add_address(s, order, config->learned.items[i], config->preferred);
 	for (uint32_t i = 0; i < s->count; i++)
-		probe_init(&s->probes[i], multi, config, i);
+		probe_init(&s->probes[i], multi, config, order[i]);
 }
 
 void selector_fini(struct selector *s)
@@ -41,14 +58,16 @@ static void reset_probes(struct selector *s)
 		probe_reset(&s->probes[i]);
 }
 
-/* An untrusted certificate is reported alone: it is what keeps the user from a running server. */
+/* An untrusted certificate is reported alone: it is what keeps the user from a running server. A
+ * learned address, though, may just have passed to another machine. */
 static int describe_failures(const struct selector *s, char error[RPC_ERROR_MAX])
 {
 	error[0] = '\0';
 	for (uint32_t i = 0; i < s->count; i++) {
 		const struct probe *p = &s->probes[i];
 
-		if (p->code == EXIT_CONFIG) {
+		if (p->code == EXIT_CONFIG &&
+		    remote_addresses_contain(&p->config->addresses, p->endpoint.address)) {
 			memcpy(error, p->error, RPC_ERROR_MAX);
 			return EXIT_CONFIG;
 		}

@@ -3,8 +3,10 @@
 
 #include "net/https_client/probe.h"
 
+#define SELECTOR_PROBES_MAX (REMOTE_ADDRESSES_MAX + LEARNED_ADDRESSES_MAX)
+
 struct selector {
-	struct probe probes[REMOTE_ADDRESSES_MAX];
+	struct probe probes[SELECTOR_PROBES_MAX];
 	uint32_t count;
 	uint32_t started;          /* addresses tried so far */
 	struct probe *chosen;      /* NULL until there is one; it then never changes */

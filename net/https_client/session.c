@@ -10,6 +10,7 @@
 
 #include "core/base/must.h"
 #include "core/base/pack.h"
+#include "core/os/clock.h"
 #include "core/proto/frame_types.h"
 #include "core/proto/release.h"
 #include "net/https_client/selector.h"
@@ -24,12 +25,16 @@
 /* Longer than any long poll. A load balancer can hide a silent scheduler from the selector. */
 #define READ_SILENCE_MAX_S 60L
 #define TICK_MS            100
+/* How long a session waits for its first response before it asks which schedulers there are. */
+#define NEWS_WAIT_US 1000000u
+
+enum call_purpose { CALL_FOR_CLI, CALL_FOR_VERSION, CALL_FOR_NEWS };
 
 struct call {
 	struct https_call https;
 	uint64_t request_id;
 	bool answered;
-	bool asks_version;
+	enum call_purpose purpose;
 };
 
 struct session {
@@ -38,6 +43,9 @@ struct session {
 	struct remote_config config;
 	struct curl_slist *headers; /* NULL until the configuration has arrived */
 	struct selector selector;
+	char schedulers[LEARNED_LIST_SIZE]; /* as the chosen one has last named them */
+	struct remote_news news;            /* as last sent */
+	uint64_t news_due_us;               /* UINT64_MAX once they have been asked for */
 	struct call calls[CALLS_MAX];
 	uint32_t call_count;
 	struct frame_reader frames;
@@ -74,6 +82,21 @@ static void end_session(struct session *s, int code, const char *text)
 	if (!s->ended)
 		respond(s, REMOTE_SESSION_ID, code, text);
 	s->ended = true;
+}
+
+/* Call before forwarding the response that has brought them: the CLI may exit after that. */
+static void send_news(struct session *s)
+{
+	AUTO_BUFFER news = BUFFER_INIT(FRAME_MAX);
+	AUTO_BUFFER body = BUFFER_INIT(FRAME_MAX);
+
+	if (!s->config.follows || strcmp(s->schedulers, s->news.schedulers) == 0)
+		return;
+	strcpy(s->news.schedulers, s->schedulers);
+	strcpy(s->news.answering, s->selector.chosen->endpoint.address);
+	must_ok(remote_news_encode(&s->news, &news));
+	must_ok(rpc_response_encode(&(struct rpc_response){.body = buffer_bytes(&news)}, &body));
+	queue_frame(s, REMOTE_NEWS_ID, buffer_bytes(&body));
 }
 
 /* Forward the complete responses in the body. A query has several. */
@@ -128,20 +151,26 @@ static void finish_version_check(struct session *s, const struct https_call *t)
 	}
 }
 
+static bool has_failed(const struct call *call)
+{
+	return call->https.result != CURLE_OK || !call->answered || call->https.body.len > 0;
+}
+
 static void update_call(struct session *s, struct call *call)
 {
 	struct https_call *t = &call->https;
 	char error[RPC_ERROR_MAX];
 
-	if (!s->config.user[0] && !call->asks_version && https_call_status(t) == 200)
+	send_news(s);
+	if (!s->config.user[0] && call->purpose == CALL_FOR_CLI && https_call_status(t) == 200)
 		forward_responses(s, call);
 	if (!t->done)
 		return;
 	if (s->config.user[0]) {
 		finish_login(s, t);
-	} else if (call->asks_version) {
+	} else if (call->purpose == CALL_FOR_VERSION) {
 		finish_version_check(s, t);
-	} else if (t->result != CURLE_OK || !call->answered || t->body.len > 0) {
+	} else if (call->purpose == CALL_FOR_CLI && has_failed(call)) {
 		const int code = https_call_error(t, error);
 
 		if (t->result != CURLE_OK || code == EXIT_UNAVAILABLE)
@@ -188,6 +217,7 @@ static struct call *open_call(struct session *s, uint64_t request_id, const char
 	s->call_count++;
 	https_call_open(&call->https, s->multi, &s->selector.chosen->endpoint, path, BODY_MAX);
 	curl_easy_setopt(call->https.easy, CURLOPT_HTTPHEADER, s->headers);
+	call->https.schedulers = s->schedulers;
 	return call;
 }
 
@@ -249,11 +279,25 @@ static void update_selector(struct session *s)
 	} else if (was_choosing && s->selector.chosen && s->config.user[0]) {
 		start_login(s);
 	} else if (was_choosing && s->selector.chosen && must_ask_version(s)) {
-		open_call(s, REMOTE_SESSION_ID, "/v1/status")->asks_version = true;
+		open_call(s, REMOTE_SESSION_ID, "/v1/status")->purpose = CALL_FOR_VERSION;
 	} else if (was_choosing && s->selector.chosen) {
 		respond(s, REMOTE_SESSION_ID, EXIT_OK, s->selector.chosen->fingerprint);
 		s->ended = s->config.inspect;
 	}
+}
+
+/* The schedulers' addresses come with a response, and a long poll can outlast those that we know. */
+static void ask_for_news(struct session *s)
+{
+	if (!s->config.follows || s->config.user[0] || s->schedulers[0] || s->call_count == 0 ||
+	    s->call_count == CALLS_MAX)
+		return;
+	if (s->news_due_us == 0)
+		s->news_due_us = clock_now_us() + NEWS_WAIT_US;
+	if (clock_now_us() < s->news_due_us)
+		return;
+	s->news_due_us = UINT64_MAX;
+	open_call(s, REMOTE_NEWS_ID, "/v1/status")->purpose = CALL_FOR_NEWS;
 }
 
 /* --- the socket --- */
@@ -309,6 +353,7 @@ static void serve(struct session *s)
 			update_selector(s);
 		if (s->ended)
 			cancel_calls(s);
+		ask_for_news(s);
 		if (!write_responses(s) || (s->ended && s->out.len == 0))
 			return;
 
@@ -330,7 +375,7 @@ int https_client_run(int fd)
 	s->fd = fd;
 	s->multi = curl_multi_init();
 	must(s->multi);
-	curl_multi_setopt(s->multi, CURLMOPT_MAXCONNECTS, (long)(CALLS_MAX + REMOTE_ADDRESSES_MAX));
+	curl_multi_setopt(s->multi, CURLMOPT_MAXCONNECTS, (long)(CALLS_MAX + SELECTOR_PROBES_MAX));
 	frame_reader_init(&s->frames);
 	buffer_init(&s->out, BACKLOG_MAX);
 	serve(s);

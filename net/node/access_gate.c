@@ -100,7 +100,7 @@ static bool admit_local_user(const struct gate *g)
 		return true;
 	return refuse(g, EXIT_DENIED,
 		      "only root, or a scheduler's own user on its socket, may manage users, "
-		      "tokens, invites, keys and limits; use sudo");
+		      "tokens, invites, keys, limits and the policy; use sudo");
 }
 
 static bool admit_principal(const struct gate *g, const struct whoami_response *caller)

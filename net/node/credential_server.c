@@ -74,7 +74,8 @@ static void ask_director(struct node *n, const struct event *event,
 {
 	const struct invite_request args = {.hash = invite_hash_of(request->invite.data),
 					    .roles = wanted_role(request),
-					    .node = event->frame.peer.id};
+					    .node = event->frame.peer.id,
+					    .or_spare = request->or_spare};
 	struct rpc_request question = {.method = RPC_INVITE_REDEEM};
 	AUTO_BUFFER body = BUFFER_INIT(INVITE_REQUEST_MAX);
 

@@ -62,7 +62,7 @@ static bool lacks_director(const struct node *n)
 
 static uint64_t round_interval_us(const struct node *n)
 {
-	const uint64_t lease_share_us = n->config->lease_s * UINT64_C(1000000) / 8;
+	const uint64_t lease_share_us = n->policy.current.lease_s * UINT64_C(1000000) / 8;
 	const uint64_t interval_us = (lease_share_us < ROUND_US ? lease_share_us : ROUND_US) +
 				     swim_size(n->views[VIEW_ALL]) * ROUND_PER_MEMBER_US;
 

@@ -115,6 +115,9 @@ static void dispatch_effect(struct node *n, enum component component, const stru
 		queue_link_effect(n, effect);
 		notify_router_link_closed(n, effect);
 		break;
+	case EFFECT_CHECK_LINK:
+		queue_link_effect(n, effect);
+		break;
 	case EFFECT_APPEND:
 	case EFFECT_SYNC:
 	case EFFECT_PUT:

@@ -10,6 +10,8 @@
 #include "discovery/beacon.h"
 #include "gossip/swim.h"
 #include "net/node/internal.h"
+#include "sched/state/schema_version.h"
+#include "sched/store/store.h"
 
 #define BEACON_INTERVAL_US 200000u /* one reply serves every machine that is listening */
 #define INVITE_ADDRESSES   3u
@@ -83,6 +85,8 @@ void enrolment_handle_info(struct node *n, const struct event *event)
 	if (n->director)
 		snprintf(info.store, sizeof(info.store), "%s",
 			 config_setting(SETTING_store)->choices[n->config->store]);
+	info.takes_spares = n->director && n->embedded &&
+			    schema_version_read(store_map(n->store)) >= SCHEMA_SPARES;
 	while (info.addr_count < ENROL_INFO_ADDRS_MAX &&
 	       swim_next_member(view, id, ROLE_SCHEDULER, &id)) {
 		const struct node_info *member = swim_node_info(view, id);

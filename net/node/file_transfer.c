@@ -149,7 +149,7 @@ struct transfer *node_files_open(const struct node *n, const struct node_options
 	struct transfer_config config = {.self = n->identity->id,
 					 .name = n->info.name,
 					 .seed = seed,
-					 .shares_parts = n->config->share_uploads,
+					 .shares_parts = n->policy.current.share_uploads,
 					 .director = attached_director,
 					 .compress = options->compress,
 					 .locate = locate_member,

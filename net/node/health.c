@@ -4,11 +4,14 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "core/base/text.h"
 #include "gossip/swim.h"
 #include "net/node/host_problems.h"
 #include "net/node/internal.h"
 #include "net/node/routing.h"
 #include "net/transport/link.h"
+#include "sched/director/director.h"
+#include "sched/director/model/worker_table.h"
 #include "sched/store/embedded/embedded.h"
 #include "sched/store/external/external.h"
 #include "sched/worker/worker.h"
@@ -29,10 +32,13 @@ static bool is_udp_blocked(const struct node *n)
 
 static struct health_facts collect_facts(const struct node *n, struct store_quorum quorum)
 {
+	struct id other;
+
 	return (struct health_facts){
 		.state = n->lifecycle.role.state,
 		.external = n->external != NULL,
 		.split_brain = quorum.split_brain,
+		.two_stores = n->embedded && embedded_sees_other_store(n->embedded, &other),
 		.quorum_lost = quorum.lost,
 		.voter_down = (quorum.healthy < quorum.voters),
 		.one_voter = quorum.voters == 1,
@@ -131,6 +137,23 @@ struct node_health node_health(const struct node *n)
 
 /* --- The conditions as problems. The worker and the host list the causes of the other two. --- */
 
+static void add_lost_quorum(const struct node *n, enum problem_kind kind, struct problem_list *list)
+{
+	struct store_description store;
+
+	store_describe(n->store, n->now_us, &store);
+	const struct store_missing *missing = &store.missing;
+	struct problem *problem = problem_add(
+		list, kind, PROBLEM_SUBJECT_CLUSTER, "%s%s%s", problem_describe(kind)->problem,
+		missing->needed[0] ? ": needs " : "", missing->needed);
+
+	if (missing->ahead[0] != '\0')
+		snprintf(problem->remedy, sizeof(problem->remedy),
+			 "start the missing voters; %s may have newer changes than this node; see "
+			 "`witan status` on each running scheduler",
+			 missing->ahead);
+}
+
 static void add_condition(const struct node *n, enum health_condition condition,
 			  struct problem_list *list)
 {
@@ -141,6 +164,10 @@ static void add_condition(const struct node *n, enum health_condition condition,
 	const char *cause = NULL;
 	char held[ROLE_HELD_TEXT_MAX];
 
+	if (condition == CONDITION_NO_QUORUM || condition == CONDITION_LOSS_UNCONFIRMED) {
+		add_lost_quorum(n, kind, list);
+		return;
+	}
 	if (condition == CONDITION_HELD)
 		cause = role_held_text(&n->lifecycle.role.held, held);
 	else if (condition == CONDITION_DATABASE_FAULT)
@@ -169,7 +196,6 @@ static void list_down_voters(const struct store_description *store, struct probl
 		problem_add_plain(list, PROBLEM_VOTER_DOWN, PROBLEM_SUBJECT_CLUSTER);
 }
 
-/* Both sides go on scheduling, so this is no health condition. */
 static void list_other_store(const struct node *n, struct problem_list *list)
 {
 	struct id node;
@@ -201,23 +227,25 @@ static void list_cluster(const struct node *n, struct problem_list *list)
 		facts.tolerates_failure = true;
 	}
 	facts.split_brain = false;
+	facts.two_stores = false;
 	facts.voter_down = false;
 	add_condition(n, assess_cluster(n, &facts), list);
 }
 
-static bool has_automatic_role(const struct node *n)
+static bool is_automatic_agent(const struct node *n)
 {
-	return n->embedded && embedded_has_automatic_role(n->embedded);
+	return n->is_agent && n->embedded && embedded_has_automatic_role(n->embedded);
 }
 
 /* How a scheduler is added depends on how the cluster was set up. */
 static const char *way_to_add_scheduler(const struct node *n)
 {
-	if (has_automatic_role(n))
+	if (is_automatic_agent(n))
 		return "run `witan agent --key-file FILE` on a new machine, unless a worker is "
 		       "about to be promoted";
 	if (!trust_is_secure(n->trust))
-		return "run `sudo witan join --role scheduler INVITE` on a new machine";
+		return "run `sudo witan join --role scheduler -` on a new machine, and paste the "
+		       "invite";
 	if (n->is_agent) /* under sudo, the command would look for root's agent */
 		return "run `witan invite --role scheduler` on a scheduler, and `sudo witan join "
 		       "-` on a new machine";
@@ -232,13 +260,85 @@ static const char *remedy_of_starter(const struct node *n, enum problem_kind kin
 	return n->is_agent ? problem_remedy_under_agent(kind) : NULL;
 }
 
+static bool is_drained(const struct node *, const struct worker_entry *worker)
+{
+	return worker_entry_is_draining(worker) || worker_entry_is_disabled(worker);
+}
+
+static bool has_full_disk(const struct node *n, const struct worker_entry *worker)
+{
+	return problem_reports_has_full_disk(n, worker->id);
+}
+
+/* A live spare that has this obstacle to replacing a voter, or NULL. */
+static const struct node_info *find_spare(const struct node *n,
+					  bool (*has_obstacle)(const struct node *n,
+							       const struct worker_entry *worker))
+{
+	if (!n->director || !n->embedded)
+		return NULL;
+	const struct worker_table *workers = director_workers(n->director);
+
+	for (uint32_t i = 0; i < workers->count; i++) {
+		const struct worker_entry *worker = workers->entries[i];
+
+		if (!has_obstacle(n, worker))
+			continue;
+		const struct member *member = swim_find(n->views[VIEW_ALL], worker->id);
+
+		if (!member || !member_is_live(member) || worker->is_scheduler)
+			continue;
+		/* With a shared key, only the store's leader knows which workers are spares. */
+		if (worker->is_spare || embedded_may_call_up(n->embedded, worker->id))
+			return swim_node_info(n->views[VIEW_ALL], worker->id);
+	}
+	return NULL;
+}
+
+static void set_voter_remedy(const struct node *n, struct problem *problem)
+{
+	const struct node_info *full = find_spare(n, has_full_disk);
+	const struct node_info *drained = find_spare(n, is_drained);
+	char *remedy = problem->remedy;
+	const size_t size = sizeof(problem->remedy);
+
+	snprintf(remedy, size, "start or repair the voter, which `witan director` names; ");
+	if (full)
+		text_append(remedy, size, "or free some space on the spare %s, whose disk is full",
+			    full->name);
+	else if (drained)
+		text_append(remedy, size,
+			    "or put the spare %s back in service: witan node enable %s",
+			    drained->name, drained->name);
+	else
+		text_append(remedy, size, "or add a scheduler: %s", way_to_add_scheduler(n));
+	text_append(remedy, size, "; if the old one is gone: witan node remove %.*s",
+		    (int)SHORT_ID_LEN,
+		    id_is_none(problem->node) ? "NODE" : id_text(problem->node).s);
+}
+
+static bool waits_for_retirement(const struct node *n, enum problem_kind kind)
+{
+	const bool wants_scheduler = kind == PROBLEM_VOTER_DOWN || kind == PROBLEM_NO_STANDBY ||
+				     kind == PROBLEM_NO_REDUNDANCY;
+	struct id other;
+
+	return wants_scheduler && n->embedded &&
+	       (node_health(n).quorum.split_brain ||
+		embedded_sees_other_store(n->embedded, &other));
+}
+
 static void set_remedy(const struct node *n, struct problem *problem)
 {
 	const char *remedy = remedy_of_starter(n, problem->kind);
 
+	if (waits_for_retirement(n, problem->kind))
+		remedy =
+			"no scheduler is replaced or added during the split brain, so resolve that "
+			"first: run `witan store`, then retire one side";
 	if (remedy)
 		snprintf(problem->remedy, sizeof(problem->remedy), "%s", remedy);
-	else if (problem->kind == PROBLEM_NO_REDUNDANCY && !has_automatic_role(n))
+	else if (problem->kind == PROBLEM_NO_REDUNDANCY && !is_automatic_agent(n))
 		snprintf(problem->remedy, sizeof(problem->remedy),
 			 "start a scheduler that is stopped, or add one: %s; if one is enough, on "
 			 "every node: %s --voters=1",
@@ -249,12 +349,7 @@ static void set_remedy(const struct node *n, struct problem *problem)
 			 "start a scheduler that is stopped, or add one: %s",
 			 way_to_add_scheduler(n));
 	else if (problem->kind == PROBLEM_VOTER_DOWN)
-		snprintf(problem->remedy, sizeof(problem->remedy),
-			 "start or repair the voter, which `witan director` names; or add a "
-			 "scheduler: "
-			 "%s; if the old one is gone: witan node remove %.*s",
-			 way_to_add_scheduler(n), (int)SHORT_ID_LEN,
-			 id_is_none(problem->node) ? "NODE" : id_text(problem->node).s);
+		set_voter_remedy(n, problem);
 }
 
 /* A node that has given up on the others, and works without them, no longer misses them. */

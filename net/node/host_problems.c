@@ -44,6 +44,10 @@ static void list_host(const struct node *n, struct problem_list *list)
 
 	host_disk_list_problems(&host->disk, host->data_dir, list);
 	list_store_reserve(n, list);
+	if (host->dropped_dir[0] != '\0')
+		problem_add(list, PROBLEM_STATE_DROPPED, "", "%s; they are in %s/%s",
+			    problem_describe(PROBLEM_STATE_DROPPED)->problem, host->data_dir,
+			    host->dropped_dir);
 	if (host->config_error[0] != '\0')
 		problem_add(list, PROBLEM_CONFIG_INVALID, "",
 			    "it can neither reload nor restart: %s", host->config_error);
@@ -77,6 +81,28 @@ static void list_https(const struct node *n, struct problem_list *list)
 	}
 }
 
+/* A node that has met nobody lacks a store or a director for that reason. Their usual remedies would
+ * send the user to a cluster that may be well. */
+static void blame_seeds(const struct node *n, struct problem_list *list)
+{
+	char seeds[DISCOVERY_ERROR_MAX];
+
+	if (!discovery_describe_failed_seeds(n->discovery, seeds))
+		return;
+	for (uint32_t i = 0; i < list->count; i++) {
+		struct problem *problem = &list->items[i];
+
+		if (problem->kind != PROBLEM_NO_STORE && problem->kind != PROBLEM_NO_DIRECTOR &&
+		    problem->kind != PROBLEM_ISOLATED)
+			continue;
+		text_append(problem->detail, sizeof(problem->detail),
+			    "; it can join none of its seeds: %s", seeds);
+		snprintf(problem->remedy, sizeof(problem->remedy),
+			 "if those machines have been replaced, set `seeds` to the addresses of "
+			 "current members; otherwise start them, or run `witan doctor`");
+	}
+}
+
 void host_list_problems(struct node *n, struct problem_list *list)
 {
 	const struct addr clone = swim_conflict_addr(n->views[VIEW_ALL]);
@@ -85,6 +111,7 @@ void host_list_problems(struct node *n, struct problem_list *list)
 
 	if (failure)
 		problem_add(list, PROBLEM_DISCOVERY_FAILED, "", "%s: %s", mechanism, failure);
+	blame_seeds(n, list);
 	if (n->host)
 		list_host(n, list);
 	if (n->https)

@@ -9,6 +9,7 @@
 struct host_status {
 	const char *data_dir; /* the path that is measured; set before `disk` */
 	struct host_disk disk;
+	char dropped_dir[64]; /* the last one that matches DROPPED_DIR_PATTERN, or "" */
 	bool lacks_address;
 	bool lacks_descriptors; /* this and the next: lately */
 	bool drops_log_entries;

@@ -8,12 +8,14 @@
 #include "net/node/director_release.h"
 #include "net/node/enrolment.h"
 #include "net/node/event_history.h"
+#include "net/node/https_directory.h"
 #include "net/node/leave_check.h"
 #include "net/node/live_labels.h"
 #include "net/node/log_names.h"
 #include "net/node/member_search.h"
 #include "net/node/member_wait.h"
 #include "net/node/node.h"
+#include "net/node/node_policy.h"
 #include "net/node/planned_stop.h"
 #include "net/node/problems.h"
 #include "net/node/session_relay.h"
@@ -42,6 +44,7 @@ enum component {
 	COMPONENT_CREDENTIALS,
 	COMPONENT_TRANSFER,
 	COMPONENT_LABELS,
+	COMPONENT_POLICY,
 	COMPONENT_COUNT,
 };
 
@@ -63,7 +66,7 @@ static inline enum component swim_component(enum view view)
  *   HANDING_OVER     hold or transfer the director role
  *    | NOTIFY_STOPPED, or 5 s
  *   RELEASING_VOTE   give up the Raft vote if necessary
- *    | NOTIFY_VOTE_RELEASED, or 6 s
+ *    | NOTIFY_VOTE_RELEASED, or 6 s; a leave tries again while a majority runs
  *   EXTENDING_LEASES have the director prepare running jobs, if this stop loses the quorum
  *    | FRAME_STOP_READY, or 5 s; with an external store, it comes before RELEASING_VOTE
  *   LEAVING          gossip the leave message in both views
@@ -85,11 +88,12 @@ enum lifecycle_state {
 };
 
 struct shutdown_options {
-	bool hand_over;       /* transfer the director role instead of holding it for our return */
-	bool leave;           /* leave permanently, giving up the vote as well */
-	bool force;           /* leave even with the only copy of a result */
-	bool has_notice;      /* a deadline above 0: the machine may end soon after it */
-	bool drain;           /* wait for jobs; otherwise they keep running for the next agent */
+	bool hand_over;    /* transfer the director role instead of holding it for our return */
+	bool leave;        /* leave permanently, giving up the vote as well */
+	bool force;        /* leave even with the only copy of a result */
+	bool has_notice;   /* a deadline above 0: the machine may end soon after it */
+	bool drain;        /* wait for jobs; otherwise they keep running for the next agent */
+	bool moves_always; /* without a drain, still end the jobs with `always`, and report that */
 	bool awaits_director; /* the last reports wait for as long as a planned outage may last */
 	bool keeps_process;   /* the node restarts within this process, in its other role */
 	uint64_t deadline_us; /* when a drain stops the remaining jobs; UINT64_MAX for never */
@@ -113,6 +117,7 @@ struct lifecycle {
 	struct shutdown_options shutdown;
 	bool stopped_by_command; /* not by a signal, so this is no restart */
 	bool exit_ends_jobs;     /* the keeper is in a container that ends with the agent */
+	bool has_logged_vote_wait;
 	bool joined;
 	bool is_role_undecided;      /* see embedded_is_role_undecided() */
 	bool has_failed_promotion;   /* see struct agent_role */
@@ -164,7 +169,8 @@ struct node {
 	/* This node's own state. */
 	struct node_info info;
 	struct live_labels labels;
-	bool trust_changed; /* see reload_trust() */
+	struct node_policy policy; /* read `policy.current`, and not those settings of `config` */
+	bool trust_changed;        /* see reload_trust() */
 	struct lifecycle lifecycle;
 	char status_line[256];       /* as last reported to the supervisor */
 	uint64_t status_line_due_us; /* earliest time to refresh it */
@@ -178,6 +184,7 @@ struct node {
 	struct director *director;       /* schedulers only */
 	struct worker *worker;           /* NULL when this node never runs jobs */
 	struct transfer *transfer;
+	uint64_t files_caught_up_us; /* see node_files_check_own(); 0: not yet */
 
 	/* Transport and node-level services. */
 	struct credential_manager credential_manager;
@@ -192,6 +199,7 @@ struct node {
 	struct director_release director_release;
 	struct leave_check leave_check;
 	struct member_search member_search;
+	struct https_directory https_directory;
 	struct node_problems problems;
 	struct udp_checks udp_checks;
 	struct node_info_cache *info_cache; /* shared by both views */

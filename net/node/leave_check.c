@@ -12,6 +12,7 @@
 #include "core/proto/release.h"
 #include "gossip/swim.h"
 #include "net/node/internal.h"
+#include "net/node/own_files.h"
 #include "sched/api/workers.h"
 #include "sched/proto/results/held_results.h"
 #include "sched/proto/results/result_moves.h"
@@ -256,8 +257,7 @@ static enum leave_verdict decide(struct node *n)
 		return LEAVE_GO;
 	}
 	/* The director's answer leaves out the inputs of failed jobs, which are only offered. */
-	const enum own_files own =
-		transfer_check_own_files(n->transfer, check->withdrawn_us, n->now_us);
+	const enum own_files own = node_files_check_own(n, check->withdrawn_us);
 	const bool is_unanswered = n->now_us >= check->answered_us + MOVE_WAIT_US;
 
 	review_verdict(n, own);

@@ -10,6 +10,7 @@
 #include "core/machine/respond.h"
 #include "gossip/swim.h"
 #include "net/node/dispatch.h"
+#include "net/node/in_process_worker.h"
 #include "net/node/reload.h"
 #include "net/node/role_change.h"
 #include "sched/api/role.h"
@@ -17,6 +18,7 @@
 #include "sched/store/embedded/embedded.h"
 #include "sched/store/external/external.h"
 #include "sched/store/store.h"
+#include "sched/worker/own_leases.h"
 #include "sched/worker/worker.h"
 
 /* Time allowed for committing the hold on the director role and transferring leadership. */
@@ -217,32 +219,10 @@ static void handle_leader_change(struct node *n, const struct event *event)
 				 (unsigned long long)lifecycle->epoch.term);
 }
 
-/* With `in_process_worker = auto`, a scheduler accepts jobs only while there is no dedicated
- * worker. */
-static void update_in_process_worker(struct node *n)
-{
-	/* Counting scans all members, so skip it unless the result is needed. */
-	if (!n->worker || !n->views[VIEW_SCHEDULERS] || n->lifecycle.state > LIFECYCLE_RUNNING ||
-	    n->config->in_process_worker != IN_PROCESS_AUTO || !n->config->distributed_execution)
-		return;
-	uint32_t dedicated_workers = swim_count(n->views[VIEW_ALL], ROLE_WORKER, ROLE_SCHEDULER);
-	uint32_t previous = n->lifecycle.dedicated_workers;
-	n->lifecycle.dedicated_workers = dedicated_workers;
-	if (!previous == !dedicated_workers)
-		return;
-	outbox_log(n->effects, LOG_LEVEL_INFO,
-		   dedicated_workers
-			   ? "in-process worker takes no new jobs: a dedicated worker has joined"
-			   : "in-process worker takes jobs again: no dedicated worker is left");
-	node_dispatch_effects(n, COMPONENT_LIFECYCLE);
-	worker_offer_slots(n->worker, n->now_us, dedicated_workers == 0, n->effects);
-	node_dispatch_effects(n, COMPONENT_WORKER);
-}
-
 static void handle_member_change(struct node *n, const struct event *event)
 {
 	event_history_member_changed(&n->history, event);
-	update_in_process_worker(n);
+	in_process_worker_update(n);
 	if (event->notification.member.state == MEMBER_ALIVE &&
 	    !id_equal(event->notification.member.info->id, n->identity->id))
 		mark_joined(n);
@@ -396,10 +376,18 @@ static void enter_handing_over(struct node *n)
 		deregister(n);
 	notification.stop.hand_over = n->lifecycle.shutdown.hand_over ||
 				      n->lifecycle.shutdown.leave || config_hands_over(n->config);
+	notification.stop.hold_s = n->config->hold_timeout_s;
 	if (n->director)
 		outbox_notify(n->effects, &notification);
 	else
 		leave_handing_over(n);
+}
+
+/* For jobs that are told to end now. One that is stuck, or whose keeper hangs, must not hold up the stop. */
+static uint64_t last_report_deadline_us(const struct node *n)
+{
+	return n->now_us + n->policy.current.kill_after_s * UINT64_C(1000000) +
+	       FINAL_REPORT_TIMEOUT_US;
 }
 
 /* The worker stops first, so that there is still a director to receive its reports. It gets no new
@@ -417,6 +405,11 @@ static void enter_stopping_worker(struct node *n)
 	node_dispatch_effects(n, COMPONENT_LIFECYCLE);
 	if (options->leave)
 		worker_move_results(n->worker, n->now_us);
+	if (options->moves_always && !options->drain) {
+		own_leases_give_up_always(n->worker);
+		if (own_leases_count_always(n->worker) > 0)
+			n->lifecycle.phase_deadline_us = last_report_deadline_us(n);
+	}
 	if (options->drain)
 		worker_set_accepting(n->worker, n->now_us, false, n->effects);
 	else
@@ -444,10 +437,24 @@ static bool awaits_hooks(const struct node *n)
 
 static bool awaits_report(const struct node *n)
 {
-	const uint64_t outage_us = n->config->planned_outage_grace_s * UINT64_C(1000000);
+	const uint64_t outage_us = n->policy.current.planned_outage_grace_s * UINT64_C(1000000);
 
 	return n->lifecycle.shutdown.awaits_director && worker_held_count(n->worker) > 0 &&
 	       n->now_us < n->lifecycle.phase_deadline_us + outage_us;
+}
+
+/* Returns true until their ends are reported, or the time for that is over. */
+static bool poll_always_jobs(struct node *n)
+{
+	const struct shutdown_options *options = &n->lifecycle.shutdown;
+
+	if (options->drain || !options->moves_always)
+		return false;
+	if (own_leases_count_always(n->worker) == 0)
+		n->lifecycle.phase_deadline_us = min_u64(n->lifecycle.phase_deadline_us,
+							 n->now_us + FINAL_REPORT_TIMEOUT_US);
+	return own_leases_count_held_always(n->worker) > 0 &&
+	       n->now_us < n->lifecycle.phase_deadline_us;
 }
 
 static void pause_after_leave(struct node *n)
@@ -484,7 +491,7 @@ static void cancel_leave(struct node *n)
 		pause_after_leave(n);
 	if (n->now_us >= n->lifecycle.accept_jobs_us)
 		accept_jobs(n);
-	update_in_process_worker(n);
+	in_process_worker_update(n);
 }
 
 static void poll_leave_check(struct node *n)
@@ -516,11 +523,11 @@ static void poll_worker_shutdown(struct node *n)
 	const bool may_take_long = options->drain && (has_jobs || options->awaits_director);
 
 	n->lifecycle.wake_us = n->now_us + (may_take_long ? DRAIN_POLL_US : SHUTDOWN_POLL_US);
+	if (poll_always_jobs(n))
+		return;
 	if (options->drain && has_jobs && n->now_us >= options->deadline_us) {
 		options->deadline_us = UINT64_MAX;
-		n->lifecycle.phase_deadline_us = n->now_us +
-						 n->config->kill_after_s * UINT64_C(1000000) +
-						 FINAL_REPORT_TIMEOUT_US;
+		n->lifecycle.phase_deadline_us = last_report_deadline_us(n);
 		node_dispatch_effects(n, COMPONENT_LIFECYCLE);
 		if (options->leave)
 			worker_stop_jobs_to_leave(n->worker, n->now_us, n->effects);
@@ -539,6 +546,9 @@ void lifecycle_shutdown(struct node *n, const struct shutdown_options *options)
 {
 	struct peer director;
 
+	/* A signal, a stop or a forced leave ends the wait for a successor. */
+	if (n->lifecycle.state > LIFECYCLE_STOPPING_WORKER && (!options->leave || options->force))
+		n->lifecycle.shutdown.force = true;
 	if (n->lifecycle.state != LIFECYCLE_RUNNING &&
 	    n->lifecycle.state != LIFECYCLE_STOPPING_WORKER)
 		return;
@@ -609,6 +619,25 @@ static void advance_shutdown(struct node *n)
 		n->lifecycle.wake_us = n->now_us + SHUTDOWN_POLL_US;
 }
 
+/* While a majority of the voters runs, a release fails only because some cannot write, as with a full
+ * disk. If this node went then, the others might never have a quorum again. */
+static bool awaits_successor(const struct node *n)
+{
+	return n->embedded && n->lifecycle.shutdown.leave && !n->lifecycle.shutdown.force &&
+	       n->now_us < n->leave_check.deadline_us && embedded_should_retry_leave(n->embedded);
+}
+
+static void retry_vote_release(struct node *n)
+{
+	if (!n->lifecycle.has_logged_vote_wait)
+		outbox_log(n->effects, LOG_LEVEL_WARN,
+			   "not leaving yet: the other voters cannot commit this node's removal; "
+			   "free or repair the disk of each that `witan director` lists as "
+			   "unhealthy, or risk the quorum with `witan node leave --force`");
+	n->lifecycle.has_logged_vote_wait = true;
+	enter_releasing_vote(n);
+}
+
 static void handle_vote_released(struct node *n, const struct event *event)
 {
 	bool is_self = id_is_none(event->notification.vote_release.node) ||
@@ -616,6 +645,10 @@ static void handle_vote_released(struct node *n, const struct event *event)
 
 	if (n->lifecycle.state != LIFECYCLE_RELEASING_VOTE || !is_self)
 		return;
+	if (event->notification.vote_release.result == VOTE_RELEASE_FAILED && awaits_successor(n)) {
+		retry_vote_release(n);
+		return;
+	}
 	if (event->notification.vote_release.result == VOTE_RELEASE_DONE)
 		outbox_log(n->effects, LOG_LEVEL_INFO,
 			   "vote given up: this node no longer counts towards the quorum");
@@ -814,7 +847,12 @@ uint64_t lifecycle_deadline_us(const struct node *n)
 	return min_u64(earliest_us, n->lifecycle.next_role_request_us);
 }
 
-uint32_t lifecycle_unfinished_jobs(const struct node *n)
+struct unfinished_jobs lifecycle_unfinished_jobs(const struct node *n)
 {
-	return n->worker && !n->lifecycle.exit_ends_jobs ? worker_held_count(n->worker) : 0;
+	if (!n->worker || n->lifecycle.exit_ends_jobs)
+		return (struct unfinished_jobs){0};
+	const uint32_t moving = own_leases_count_held_always(n->worker);
+
+	return (struct unfinished_jobs){.staying = worker_held_count(n->worker) - moving,
+					.moving = moving};
 }

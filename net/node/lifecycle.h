@@ -2,6 +2,7 @@
 #pragma once
 
 #include "net/node/internal.h"
+#include "net/node/unfinished_jobs.h"
 
 /* Handle a signal, a notification, a wake-up or the completed write of the boot number. */
 void lifecycle_step(struct node *n, const struct event *event);
@@ -12,5 +13,4 @@ void lifecycle_shutdown(struct node *n, const struct shutdown_options *options);
  * store's turn. */
 void lifecycle_turn(struct node *n);
 uint64_t lifecycle_deadline_us(const struct node *n);
-/* See node_unfinished_jobs(). */
-uint32_t lifecycle_unfinished_jobs(const struct node *n);
+struct unfinished_jobs lifecycle_unfinished_jobs(const struct node *n);

@@ -148,11 +148,12 @@ static void handle_coordinate(struct node *n, const struct event *event)
 
 static void handle_https_status(struct node *n, const struct event *event)
 {
-	static const struct https_status disabled = {.state = HTTPS_DISABLED};
-	const struct bytes body =
-		OUTBOX_ENCODE(n->effects, https_status_encode, n->https ? n->https : &disabled);
+	struct https_status status = n->https ? *n->https : (struct https_status){0};
 
-	router_respond(event, EXIT_OK, body, NULL, n->effects);
+	if (!node_is_in_scheduler_view(n))
+		status.relay_key_id = 0; /* it may be about to restart as a worker */
+	router_respond(event, EXIT_OK, OUTBOX_ENCODE(n->effects, https_status_encode, &status),
+		       NULL, n->effects);
 }
 
 static void handle_discovery(struct node *n, const struct event *event)
@@ -218,7 +219,7 @@ static void respond_with_job_count(struct node *n, const struct event *event,
 	const bool keeps_jobs = n->is_agent && !options->drain && !options->leave;
 	const struct stop_response response = {
 		.running_jobs = options->drain && n->worker ? worker_running_count(n->worker) : 0,
-		.kept_jobs = keeps_jobs ? lifecycle_unfinished_jobs(n) : 0,
+		.kept_jobs = keeps_jobs ? lifecycle_unfinished_jobs(n).staying : 0,
 	};
 
 	router_respond(event, EXIT_OK, OUTBOX_ENCODE(n->effects, stop_response_encode, &response),
@@ -259,9 +260,10 @@ static void handle_shutdown(struct node *n, const struct event *event,
 		return;
 	}
 	/* A scheduler should restart quickly, so it leaves its jobs running unless the request has
-	 * a drain deadline. */
+	 * a drain deadline. Those with `always` move, because it may not come back. */
 	options.drain =
 		args.has_deadline || !n->views[VIEW_SCHEDULERS] || n->lifecycle.is_finishing;
+	options.moves_always = true;
 	options.awaits_director = n->lifecycle.is_finishing && !args.has_deadline && !options.leave;
 	options.hand_over = args.hand_over;
 	options.force = args.force;
@@ -346,7 +348,11 @@ void local_rpc_handle(struct node *n, const struct event *event, const struct rp
 		node_problems_handle_request(n, event, request);
 		break;
 	case RPC_HTTPS_STATUS:
+		https_directory_note_request(n, event, request->arguments);
 		handle_https_status(n, event);
+		break;
+	case RPC_POLICY:
+		node_policy_handle_request(n, event);
 		break;
 	case RPC_ENROL_INFO:
 		enrolment_handle_info(n, event);

@@ -72,6 +72,9 @@ static void step_component(struct node *n, enum component component, const struc
 	case COMPONENT_LABELS:
 		live_labels_handle_write(n, event);
 		break;
+	case COMPONENT_POLICY:
+		node_policy_step(n, event);
+		break;
 	case COMPONENT_LIFECYCLE:
 		lifecycle_step(n, event);
 		break;
@@ -145,8 +148,13 @@ static void route_response(struct node *n, const struct event *event)
 {
 	struct released_request released;
 
-	if (leave_check_take_response(n, event) || member_search_take_response(n, event))
+	if (leave_check_take_response(n, event) || member_search_take_response(n, event) ||
+	    https_directory_take_response(n, event))
 		return;
+	if (node_policy_owns_response(event)) {
+		step_component(n, COMPONENT_POLICY, event);
+		return;
+	}
 	if (credential_manager_owns_response(n, event)) {
 		step_component(n, COMPONENT_CREDENTIALS, event);
 		return;
@@ -208,8 +216,10 @@ static void route_frame(struct node *n, const struct event *event)
 		break;
 	case FRAME_ATTACH_RESPONSE:
 		if (director_release_allows_frame(n, event) &&
-		    generation_check_director_frame(n, event))
+		    generation_check_director_frame(n, event)) {
 			step_component(n, COMPONENT_WORKER, event);
+			step_component(n, COMPONENT_POLICY, event);
+		}
 		break;
 	case FRAME_ASSIGNMENT:
 	case FRAME_REPORT_ACK:
@@ -358,6 +368,7 @@ static void route_notification(struct node *n, const struct event *event)
 		director_release_note_batch(n, &event->notification);
 		[[fallthrough]];
 	case NOTIFY_RESTORED:
+		n->policy.is_stale = true;
 		step_component(n, COMPONENT_CREDENTIALS, event);
 		[[fallthrough]];
 	case NOTIFY_COMMITTED:
@@ -469,6 +480,8 @@ static uint64_t component_deadline_us(const struct node *n, enum component compo
 		return transfer_deadline_us(n->transfer);
 	case COMPONENT_LABELS:
 		return UINT64_MAX;
+	case COMPONENT_POLICY:
+		return node_policy_deadline_us(n);
 	case COMPONENT_LIFECYCLE:
 		return lifecycle_deadline_us(n);
 	case COMPONENT_COUNT:
@@ -511,6 +524,10 @@ static void route_event(struct node *n, const struct event *event)
 		break;
 	case EVENT_LINK:
 		route_link(n, event);
+		break;
+	case EVENT_LINK_ACKED: /* the views share their links */
+		step_component(n, COMPONENT_SWIM_SCHEDULERS, event);
+		step_component(n, COMPONENT_SWIM_ALL, event);
 		break;
 	case EVENT_NOTIFICATION:
 		route_notification(n, event);
@@ -581,6 +598,8 @@ static void drain_queues(struct node *n)
 		struct effect effect = n->link_effects[next_effect++];
 		if (effect.kind == EFFECT_CLOSE_LINK)
 			links_disconnect(n->links, &effect, n->outbox);
+		else if (effect.kind == EFFECT_CHECK_LINK)
+			links_check(n->links, &effect, n->outbox);
 		else
 			links_send(n->links, n->now_us, &effect, n->outbox);
 	}
@@ -645,6 +664,8 @@ void node_turn(struct node *n, uint64_t now_us, uint64_t wall_us, struct outbox 
 		store_turn(n->store, now_us, wall_us, n->effects);
 		node_dispatch_effects(n, COMPONENT_STORE);
 		drain_queues(n);
+		node_policy_turn(n);
+		node_dispatch_effects(n, COMPONENT_POLICY);
 		lifecycle_turn(n);
 		director_release_turn(n);
 		director_relay_turn(n, apply_backoff(n));
@@ -654,6 +675,7 @@ void node_turn(struct node *n, uint64_t now_us, uint64_t wall_us, struct outbox 
 		drain_queues(n);
 		routing_turn(n);
 		member_wait_turn(n);
+		https_directory_turn(n);
 		node_dispatch_effects(n, COMPONENT_RPC);
 		drain_queues(n);
 	}
@@ -670,7 +692,12 @@ bool node_has_joined(const struct node *n)
 	return n->lifecycle.joined;
 }
 
-uint32_t node_unfinished_jobs(const struct node *n)
+uint16_t node_https_port(const struct node *n)
+{
+	return (uint16_t)n->policy.current.public_port;
+}
+
+struct unfinished_jobs node_unfinished_jobs(const struct node *n)
 {
 	return lifecycle_unfinished_jobs(n);
 }
@@ -686,6 +713,7 @@ uint64_t node_deadline_us(const struct node *n)
 
 	earliest_us = min_u64(earliest_us, director_relay_deadline_us(n));
 	earliest_us = min_u64(earliest_us, node_problems_deadline_us(n));
+	earliest_us = min_u64(earliest_us, https_directory_deadline_us(n));
 	for (enum component component = 0; component < COMPONENT_COUNT; component++)
 		earliest_us = min_u64(earliest_us, component_deadline_us(n, component));
 	return earliest_us;

@@ -13,15 +13,20 @@
 #include "core/proto/credentials.h"
 #include "net/node/capacity.h"
 #include "net/node/host_status.h"
+#include "net/node/unfinished_jobs.h"
 #include "sched/proto/messages/output_protocol.h"
 
 struct node;
 
-/* All zero except under `witan agent`. The first three are as in struct embedded_config. */
+/* All zero for a node with a fixed role. */
 struct agent_role {
+	/* Under `witan agent`; as in struct embedded_config. */
 	bool is_automatic;
 	bool declines;
 	uint32_t expected_machines;
+	/* An installed worker that may be called up. It is then a scheduler that runs jobs. Its `role`
+	 * setting does not change, so it keeps its unit, socket and data directory. */
+	bool is_spare, is_called_up;
 	bool has_failed_promotion; /* this process could not start as a scheduler */
 	bool is_finishing;         /* it takes no jobs, and stops once it has reported its own */
 };
@@ -41,6 +46,7 @@ struct node_options {
 	block_coder *compress;         /* for result files; may be NULL */
 	const struct gpu_list *gpus;   /* borrowed; the detected ones, or NULL */
 	uint32_t uid;                  /* effective uid; only root can run jobs as another user */
+	const char *account;           /* the name of that uid; NULL or "" if it has none */
 	const char *job_user;       /* that setting, or its default; NULL or "": the node's own */
 	uint64_t seed;              /* for the cores' random number generators */
 	uint8_t random[32];         /* secret entropy for ephemeral keys and nonces */
@@ -55,8 +61,10 @@ struct node_options {
 	struct addr addr;                 /* private address, with the RPC port */
 	const struct https_status *https; /* kept current by the driver; may be NULL */
 	const struct host_status *host;   /* likewise */
-	uint32_t schema_version;          /* highest supported; 0 for SCHEMA_LATEST */
-	bool self_restarted;              /* the previous boot ended with EXIT_RESTART */
+	/* The node keeps this current for the driver. NULL if `https` is. */
+	struct https_schedulers *https_schedulers;
+	uint32_t schema_version; /* highest supported; 0 for SCHEMA_LATEST */
+	bool self_restarted;     /* the previous boot ended with EXIT_RESTART */
 	struct agent_role agent;
 	bool is_dev;            /* under `witan dev` */
 	bool is_container_main; /* the processes that the agent starts end with it */
@@ -75,7 +83,8 @@ void node_turn(struct node *n, uint64_t now_us, uint64_t wall_us, struct outbox 
 void node_trim(struct node *n);
 /* Whether it has seen another member since it started. */
 bool node_has_joined(const struct node *n);
-/* The attempts that outlive this node's exit, and whose end no director has acknowledged. */
-uint32_t node_unfinished_jobs(const struct node *n);
+/* The port on which this machine serves HTTPS when it is a scheduler, or 0. A turn may change it. */
+uint16_t node_https_port(const struct node *n);
+struct unfinished_jobs node_unfinished_jobs(const struct node *n);
 /* When the node next needs an EVENT_WAKE; UINT64_MAX for never. */
 uint64_t node_deadline_us(const struct node *n);

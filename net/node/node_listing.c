@@ -115,6 +115,11 @@ static struct listing_cell status_cell(struct buffer *scratch, const void *data,
 		return cell_if(worker->has_keeper, limits_cell(scratch, worker->capabilities));
 	case STATUS_ISOLATION:
 		return worker->has_keeper ? cell_text(scratch, worker->isolation) : cell_nil();
+	case STATUS_OTHER_USERS:
+		return worker->has_keeper ? cell_text(scratch, worker->other_users) : cell_nil();
+	case STATUS_ISOLATION_PROBLEM:
+		return worker->has_keeper ? cell_text(scratch, worker->isolation_problem)
+					  : cell_nil();
 	case STATUS_IMAGES:
 		return cell_if(worker->has_keeper,
 			       cell_number(worker->capabilities &

@@ -16,6 +16,7 @@
 #include "net/node/reload.h"
 #include "net/node/store_discovery.h"
 #include "net/node/store_duty.h"
+#include "net/node/store_host.h"
 #include "net/transport/link.h"
 #include "sched/director/director.h"
 #include "sched/state/schema_version.h"
@@ -71,6 +72,11 @@ static uint64_t next_boot_number(uint64_t last, uint64_t entropy)
 	return ((last >> 16) + 1) << 16 | (entropy & 0xffff);
 }
 
+static uint8_t role_of(const struct node_options *options)
+{
+	return options->agent.is_called_up ? ROLE_SCHEDULER : (uint8_t)options->config->role;
+}
+
 static enum err init_node_info(struct node *n, const struct node_options *options, uint64_t boot)
 {
 	const struct config *settings = options->config;
@@ -81,7 +87,7 @@ static enum err init_node_info(struct node *n, const struct node_options *option
 	info->certificate = n->trust->certificate;
 	info->boot = boot;
 	info->addr = config_advertised(settings, options->addr);
-	info->roles = (uint8_t)settings->role;
+	info->roles = role_of(options) | (uint8_t)settings->role;
 	if ((settings->role & ROLE_SCHEDULER) && settings->in_process_worker != IN_PROCESS_NO)
 		info->roles |= ROLE_WORKER;
 	memcpy(info->machine_hash, options->machine_id, sizeof(info->machine_hash));
@@ -154,7 +160,7 @@ static enum err open_transport(struct node *n, const struct node_options *option
 		.trust = n->trust,
 		.reject_log = &n->reject_log,
 		.close_idle = node_is_member_only(n),
-		.shares_uploads = n->config->share_uploads && !(n->info.roles & ROLE_SCHEDULER),
+		.shares_uploads = !(n->info.roles & ROLE_SCHEDULER),
 		.join_log = {.enabled = true,
 			     .expected_source =
 				     !n->config->advertise_ip[0] ? n->info.addr : (struct addr){0}},
@@ -188,8 +194,8 @@ static bool has_marker_file(const struct node_options *options, const char *name
 	return options->disk->read(options->disk->self, name, &contents) == OK;
 }
 
-static struct embedded_store *load_embedded(const struct node *n,
-					    const struct node_options *options, char error[200])
+static struct embedded_store *load_embedded(struct node *n, const struct node_options *options,
+					    char error[200])
 {
 	const struct config *settings = options->config;
 	/* A scheduler that has lost its `store` setting must not start a second, empty cluster. */
@@ -198,7 +204,8 @@ static struct embedded_store *load_embedded(const struct node *n,
 		.self = options->identity->id,
 		.roles = n->info.roles,
 		.bootstrap_expect = may_create ? settings->bootstrap_expect : 0,
-		.automatic_role = options->agent.is_automatic,
+		.automatic_role = options->agent.is_automatic || options->agent.is_spare,
+		.is_spare = options->agent.is_spare,
 		.declines_roles = options->agent.declines || options->agent.is_finishing,
 		.expected_machines = may_create ? options->agent.expected_machines : 0,
 		.founder = may_create && has_marker_file(options, "founder"),
@@ -215,7 +222,8 @@ static struct embedded_store *load_embedded(const struct node *n,
 		.spread = settings->spread,
 		.shrink_on_stop = settings->shrink_on_stop,
 		.credentials = n->credentials,
-		.witnesses = settings->witnesses,
+		.witnesses = n->policy.current.witnesses,
+		.host = store_host_of(n),
 		.seed = derive_seed(options, 4),
 		.schema_version = options->schema_version,
 		.schema_limit = settings->max_state_level,
@@ -224,14 +232,6 @@ static struct embedded_store *load_embedded(const struct node *n,
 	memcpy(config.machine, options->machine_id, sizeof(config.machine));
 	snprintf(config.zone, sizeof(config.zone), "%s", settings->zone);
 	return embedded_open(&config, options->disk, options->now_us, error);
-}
-
-/* A hold on the director role ends when its scheduler is forgotten, so that must come later. */
-static uint64_t forget_scheduler_after_ms(const struct config *settings)
-{
-	uint64_t hold_s = settings->hold_timeout_s > 0 ? settings->hold_timeout_s : UINT32_MAX;
-
-	return 1000 * (hold_s > settings->replace_after_s ? hold_s : settings->replace_after_s);
 }
 
 static enum err open_external_store(struct node *n, const struct node_options *options,
@@ -247,7 +247,7 @@ static enum err open_external_store(struct node *n, const struct node_options *o
 		.has_marker = has_marker_file(options, EXTERNAL_MARKER_FILE),
 		.election_ms = settings->election_ms,
 		.probe_every_ms = settings->probe_every_ms,
-		.forget_after_ms = forget_scheduler_after_ms(settings),
+		.forget_after_ms = node_forget_scheduler_after_ms(settings),
 		.schema_version = schema_version_to_announce(options->schema_version,
 							     settings->max_state_level),
 	};
@@ -303,20 +303,8 @@ static void open_director(struct node *n, const struct node_options *options)
 		.boot = n->info.boot,
 		.seed = derive_seed(options, 5),
 		.schema_version = options->schema_version,
-		.lease_ms = settings->lease_s * 1000,
-		.kill_after_ms = settings->kill_after_s * 1000,
+		.own_policy = &n->policy.own,
 		.max_output = settings->max_output,
-		.restart_grace_ms = settings->restart_grace_s * 1000,
-		.outage_grace_ms = settings->outage_grace_s * 1000,
-		.planned_outage_grace_ms = settings->planned_outage_grace_s * 1000,
-		.schedulers_only = !settings->distributed_execution,
-		.max_lost_attempts = settings->max_lost_attempts,
-		.long_running_after_s = settings->long_running_after_s,
-		.worker_expiry_s = settings->worker_expiry_s,
-		.hold_timeout_s = settings->hold_timeout_s,
-		.history_max = settings->history_jobs,
-		.failed_max = settings->history_failed_jobs,
-		.history_keep_s = settings->history_keep_s,
 		.output_keep_s = settings->output_keep_s,
 		.preferred = settings->preferred,
 		.uid = options->uid,
@@ -354,6 +342,25 @@ static const char *hook_user(const struct node_options *options)
 	return options->job_user;
 }
 
+static struct isolation_config isolation_of(const struct node *n,
+					    const struct node_options *options)
+{
+	const struct config *settings = options->config;
+	struct isolation_config config = {.always = settings->job_isolation == ISOLATION_YES,
+					  .in_secure_mode = config_isolates_all_if_secure(settings),
+					  .other_users = !config_users_trust_each_other(settings),
+					  .user.uid = options->uid,
+					  .as_submitter =
+						  settings->job_account == JOB_ACCOUNT_SUBMITTER,
+					  .trust = n->trust};
+
+	if (options->account)
+		snprintf(config.user.account, sizeof(config.user.account), "%s", options->account);
+	if (options->is_dev)
+		snprintf(config.user.login, sizeof(config.user.login), DEV_LOGIN);
+	return config;
+}
+
 static enum err open_worker(struct node *n, const struct node_options *options, char error[200])
 {
 	const struct config *settings = options->config;
@@ -369,8 +376,8 @@ static enum err open_worker(struct node *n, const struct node_options *options, 
 		.capacity = node_capacity(settings, n->machine_size),
 		.gpus = options->gpus,
 		.numbers_gpus = node_numbers_gpus(settings),
-		.lease_ms = settings->lease_s * 1000,
-		.kill_after_ms = settings->kill_after_s * 1000,
+		.lease_ms = n->policy.current.lease_s * 1000,
+		.kill_after_ms = n->policy.current.kill_after_s * 1000,
 		.max_output = settings->max_output,
 		.image_cache_max = settings->image_cache_max,
 		.output_keep_s = settings->output_keep_s,
@@ -379,11 +386,7 @@ static enum err open_worker(struct node *n, const struct node_options *options, 
 		.user = settings->job_user,
 		.any_user = options->uid == 0,
 		.is_cpu_limit_optional = !settings->require_cpu_limit,
-		.isolation = {.always = settings->job_isolation == ISOLATION_YES,
-			      .in_secure_mode = settings->job_isolation == ISOLATION_AUTO &&
-						settings->keeper_socket[0] != '\0',
-			      .as_submitter = settings->job_account == JOB_ACCOUNT_SUBMITTER,
-			      .trust = n->trust},
+		.isolation = isolation_of(n, options),
 		.joins_drained = settings->join_drained,
 		.health_check = node_health_check(settings),
 		.hooks = {.timeout_s = settings->hook_timeout_s, .as_root = settings->hook_root},
@@ -400,7 +403,7 @@ static enum err open_worker(struct node *n, const struct node_options *options, 
 	config.socket = options->agent.is_automatic ? socket : NULL;
 	memcpy(config.machine_boot, options->kernel_boot_id, sizeof(config.machine_boot));
 	snprintf(config.name, sizeof(config.name), "%s", settings->name);
-	config_format_shared(settings, config.shared_settings);
+	node_policy_format_shared(n, config.shared_settings);
 	n->worker = worker_open(&config, options->disk, options->now_us, error);
 	return n->worker ? OK : ERR_CORRUPT;
 }
@@ -443,6 +446,7 @@ enum err node_open(const struct node_options *options, struct node **out, char e
 	n->is_agent = options->agent.is_automatic;
 	n->is_dev = options->is_dev;
 	n->https = options->https;
+	n->https_directory.published = options->https_schedulers;
 	n->host = options->host;
 	n->now_us = options->now_us;
 	n->wall_us = options->wall_us;
@@ -469,10 +473,12 @@ enum err node_open(const struct node_options *options, struct node **out, char e
 			 "name, zone and labels are too long to gossip: %s; shorten them",
 			 err_text(err));
 	if (!err) {
+		node_policy_init(n, options->disk);
 		struct discovery_config discovery_config = discovery_configure(
 			options->config,
 			options->environment ? options->environment : empty_environment,
 			n->identity->id, options->addr, derive_seed(options, 3));
+		discovery_config.roles = role_of(options);
 		enrolment_init(&n->enrolment, n, options->random);
 		store_discovery_configure(&discovery_config, options->config, &n->enrolment.keyring,
 					  options->environment ? options->environment
@@ -482,7 +488,7 @@ enum err node_open(const struct node_options *options, struct node **out, char e
 		discovery_config.context = n;
 		n->discovery = discovery_open(&discovery_config, options->now_us);
 		open_view(n, options, VIEW_ALL);
-		if (options->config->role & ROLE_SCHEDULER)
+		if (n->info.roles & ROLE_SCHEDULER)
 			open_view(n, options, VIEW_SCHEDULERS);
 		credential_manager_init(n, options->random);
 		n->router = router_open(n->info.boot);

@@ -249,6 +249,21 @@ static const struct received_report *directors_report(const struct node *n)
 	return report->is_director && is_current(n, report) ? report : NULL;
 }
 
+bool problem_reports_has_full_disk(const struct node *n, struct id node)
+{
+	const struct problem_reports *reports = &n->problems.reports;
+
+	if (!has_report(reports, node))
+		return false;
+	const struct received_report *report = &reports->received[position_of(reports, node)];
+
+	for (uint32_t i = 0; i < report->problem_count; i++)
+		if (report->problems[i].kind == PROBLEM_DISK_FULL ||
+		    report->problems[i].kind == PROBLEM_INODES_FULL)
+			return is_current(n, report);
+	return false;
+}
+
 static void update_unknown_since(struct node *n)
 {
 	struct problem_reports *reports = &n->problems.reports;

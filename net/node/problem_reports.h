@@ -48,6 +48,8 @@ void problem_reports_turn(struct node *n, const struct problem_list *found);
 void problem_reports_handle_frame(struct node *n, const struct event *event);
 /* A source of problems: the nodes whose reports have reached the director, but not this standby. */
 void problem_reports_list_missing(struct node *n, struct problem_list *list);
+/* Whether another node has reported that the disk of its data directory is full. */
+bool problem_reports_has_full_disk(const struct node *n, struct id node);
 /* Add what the other nodes have reported, or that it is unknown. */
 void problem_reports_list(struct node *n, struct problem_list *list);
 /* Add the entries that earlier directors reported in that role, once. */

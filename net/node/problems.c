@@ -9,6 +9,7 @@
 #include "net/node/host_problems.h"
 #include "net/node/internal.h"
 #include "sched/api/problem_access.h"
+#include "sched/api/problem_causes.h"
 #include "sched/api/problem_listing.h"
 #include "sched/director/director.h"
 #include "sched/transfer/transfer.h"
@@ -129,6 +130,7 @@ void node_problems_list(struct node *n, struct problem_list *out)
 	add_found(n, out);
 	problem_reports_list(n, out);
 	problem_list_finish(out);
+	problem_causes_apply(out);
 }
 
 void node_problems_handle_request(struct node *n, const struct event *event,
@@ -147,6 +149,7 @@ void node_problems_handle_request(struct node *n, const struct event *event,
 	if (request->method == RPC_PROBLEMS)
 		problem_reports_list(n, &list);
 	problem_list_finish(&list);
+	problem_causes_apply(&list);
 	if (event->frame.worker_only)
 		problem_access_restrict(&list, &restricted);
 	const struct problem_list *shown = event->frame.worker_only ? &restricted : &list;

@@ -8,12 +8,14 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "core/base/minmax.h"
 #include "core/config/label_overrides.h"
 #include "core/machine/log_event.h"
 #include "discovery/configure.h"
 #include "gossip/swim.h"
 #include "net/node/dispatch.h"
 #include "net/transport/link.h"
+#include "sched/store/external/external.h"
 #include "sched/worker/worker.h"
 
 #define INFO_UPDATE_INTERVAL_US UINT64_C(10000000)
@@ -32,6 +34,17 @@ struct health_check_config node_health_check(const struct config *config)
 	return (struct health_check_config){.command = config->health_check,
 					    .interval_s = config->health_check_interval_s,
 					    .timeout_s = config->health_check_timeout_s};
+}
+
+/* A hold on the director role ends when its scheduler is forgotten, so that must come later. The
+ * stopped scheduler may have `on_stop = hold` although this one does not. */
+uint64_t node_forget_scheduler_after_ms(const struct config *config)
+{
+	uint64_t hold_s = config->hold_timeout_s > 0 ? config->hold_timeout_s : UINT32_MAX;
+
+	if (config->origin[SETTING_hold_timeout_s] == ORIGIN_DEFAULT)
+		hold_s = ON_STOP_HOLD_S;
+	return 1000 * max_u64(hold_s, config->replace_after_s);
 }
 
 static bool info_matches_config(const struct node *n)
@@ -82,13 +95,19 @@ void reload_apply(struct node *n)
 
 	warn_of_overridden_labels(n);
 	node_dispatch_effects(n, COMPONENT_LIFECYCLE);
+	node_policy_reload(n);
 	for (enum view view = 0; view < VIEW_COUNT; view++)
 		if (n->views[view])
 			swim_set_log_members_max(n->views[view], n->config->log_members_max);
 	discovery_reload(n->discovery, &lists, n->now_us);
+	if (n->external)
+		external_set_forget_after(n->external, node_forget_scheduler_after_ms(n->config));
 	if (n->worker) {
 		const struct health_check_config check = node_health_check(n->config);
+		char shared[SHARED_SETTINGS_MAX];
 
+		node_policy_format_shared(n, shared);
+		worker_set_shared_settings(n->worker, n->now_us, shared, n->effects);
 		worker_set_health_check(n->worker, &check);
 		worker_set_idle_leave(n->worker, n->director ? 0 : n->config->idle_leave_s);
 		worker_set_numbers_gpus(n->worker, node_numbers_gpus(n->config));

@@ -18,6 +18,8 @@ void reload_trust(struct node *n);
 
 /* The number of job slots: the `slots` setting, or else the CPU count. */
 uint32_t node_slots(const struct node *n);
+/* The time after which an external store forgets an absent scheduler. */
+uint64_t node_forget_scheduler_after_ms(const struct config *config);
 /* The result borrows from `config`. */
 struct health_check_config node_health_check(const struct config *config);
 /* Detect the capacity again once the keeper runs, because its unit has no cgroup before that. */

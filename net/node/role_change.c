@@ -3,8 +3,8 @@
 
 #include "net/node/host_problems.h"
 #include "net/node/internal.h"
+#include "net/node/own_files.h"
 #include "sched/store/embedded/embedded.h"
-#include "sched/transfer/transfer.h"
 
 static bool is_demoting(const struct node *n)
 {
@@ -30,8 +30,7 @@ void role_change_prepare(struct node *n)
 	embedded_allow_role_changes(n->embedded, can_change(n));
 	if (!is_demoting(n) || !can_change(n))
 		return;
-	if (transfer_check_own_files(n->transfer, embedded_demotion_ordered_us(n->embedded),
-				     n->now_us) == OWN_FILES_SAFE)
+	if (node_files_check_own(n, embedded_demotion_ordered_us(n->embedded)) == OWN_FILES_SAFE)
 		embedded_accept_demotion(n->embedded);
 }
 

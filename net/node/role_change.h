@@ -1,4 +1,4 @@
-/* Restarts an agent in the role that its store has taken (sched/store/embedded/role_choice.c). Its
+/* Restarts a node in the role that its store has taken (sched/store/embedded/role_choice.c). Its
  * jobs go on, as in any restart. */
 #pragma once
 

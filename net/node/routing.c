@@ -1,6 +1,8 @@
 /* Locates the director, and chooses the nodes to forward requests to. */
 #include "net/node/routing.h"
 
+#include <stdio.h>
+
 #include "core/machine/log_event.h"
 #include "gossip/swim.h"
 #include "net/node/dispatch.h"
@@ -283,6 +285,25 @@ static bool answer_pending_removal(struct node *n, const struct event *event,
 	return true;
 }
 
+/* A frozen node keeps its connections, so each read of an array's elements would wait for its own
+ * timeout. Readers repeat a refused read for as long as they want to wait. */
+static bool refuse_read_from_absent_node(struct node *n, const struct event *event,
+					 const struct rpc_request *request,
+					 const struct router_view *view)
+{
+	char error[NAME_MAX_LEN + 16];
+
+	if (request->method != RPC_OUTPUT || !id_equal(view->named_node.id, request->node))
+		return false;
+	const struct node_info *info = swim_node_info(n->views[VIEW_ALL], request->node);
+
+	if (!info || !is_absent(n, request->node))
+		return false;
+	snprintf(error, sizeof(error), "%s is down", info->name);
+	router_respond_error(event, EXIT_UNAVAILABLE, error, n->effects);
+	return true;
+}
+
 enum router_target routing_route_request(struct node *n, const struct event *event,
 					 const struct rpc_request *request)
 {
@@ -290,5 +311,7 @@ enum router_target routing_route_request(struct node *n, const struct event *eve
 		return ROUTER_HANDLED;
 	const struct router_view view = current_view(n, event, request);
 
+	if (refuse_read_from_absent_node(n, event, request, &view))
+		return ROUTER_HANDLED;
 	return router_route(n->router, event, request, &view, n->effects);
 }

@@ -17,6 +17,7 @@
 #include "core/base/json_escape.h"
 #include "core/base/must.h"
 #include "core/base/text.h"
+#include "core/os/clock.h"
 
 #define JOURNAL_SOCKET "/run/systemd/journal/socket"
 
@@ -45,7 +46,10 @@ static int open_log_file(const char *path)
 
 enum err log_output_open(struct log_output *output, const char *target, bool json, char error[200])
 {
-	*output = (struct log_output){.target = LOG_TARGET_FILE, .fd = STDERR_FILENO, .json = json};
+	*output = (struct log_output){.target = LOG_TARGET_FILE,
+				      .fd = STDERR_FILENO,
+				      .json = json,
+				      .has_budget = !getenv("WITAN_JOURNAL_UNLIMITED")};
 	if (strcmp(target, "journal") == 0 && !journal_is_available()) {
 		(void)snprintf(error, 200, "log = journal, but there is no %s: use log = stderr",
 			       JOURNAL_SOCKET);
@@ -121,16 +125,45 @@ static const char *field_next(const char **fields, size_t *len)
 	return NULL;
 }
 
-static bool send_to_journal(enum log_level level, const char *fields, const char *message)
+static bool has_message_id(const char *fields)
 {
+	static const char name[] = "MESSAGE_ID=";
+	const char *field;
+	size_t len;
+
+	while ((field = field_next(&fields, &len)))
+		if (strncmp(field, name, sizeof(name) - 1) == 0)
+			return true;
+	return false;
+}
+
+int log_output_take_priority(struct log_output *output, enum log_level level, const char *fields,
+			     uint64_t now_us)
+{
+	if (!output->has_budget || level != LOG_LEVEL_INFO || has_message_id(fields))
+		return syslog_priority(level);
+	if (now_us >= output->window_end_us) {
+		output->window_end_us = now_us + LOG_OUTPUT_WINDOW_US;
+		output->budget_left = LOG_OUTPUT_INFO_BUDGET;
+	}
+	if (output->budget_left == 0)
+		return syslog_priority(LOG_LEVEL_DEBUG);
+	output->budget_left--;
+	return syslog_priority(level);
+}
+
+static bool send_to_journal(struct log_output *output, enum log_level level, const char *fields,
+			    const char *message)
+{
+	const uint64_t now_us = clock_read_us(CLOCK_MONOTONIC); /* as journald measures */
+	const int priority = log_output_take_priority(output, level, fields, now_us);
 	struct iovec iov[LOG_OUTPUT_FIELDS_MAX];
 	char priority_field[16];
 	const char *field;
 	size_t len;
 	int n = 0;
 
-	(void)snprintf(priority_field, sizeof(priority_field), "PRIORITY=%d",
-		       syslog_priority(level));
+	(void)snprintf(priority_field, sizeof(priority_field), "PRIORITY=%d", priority);
 	iov[n++] =
 		(struct iovec){.iov_base = (char *)(uintptr_t)message, .iov_len = strlen(message)};
 	iov[n++] = (struct iovec){.iov_base = priority_field, .iov_len = strlen(priority_field)};
@@ -230,7 +263,7 @@ bool log_output_write(struct log_output *output, enum log_level level, uint64_t 
 	message = sanitized_copy(prefix, text);
 	clean_fields = sanitized_copy("", fields);
 	if (message && clean_fields && output->target == LOG_TARGET_JOURNAL)
-		written = send_to_journal(level, clean_fields, message);
+		written = send_to_journal(output, level, clean_fields, message);
 	if (message && clean_fields && !written) {
 		buffer_clear(&output->line);
 		written = log_output_format(output->json, level, wall_us, clean_fields,

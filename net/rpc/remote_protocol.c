@@ -6,7 +6,9 @@
 #include <sodium.h>
 #include <stdio.h>
 
-#include "core/base/pack.h"
+#include "core/base/addr.h"
+#include "core/base/bytes_ops.h"
+#include "core/base/codec.h"
 #include "core/base/text.h"
 
 #define SEPARATORS         ", \t\r\n"
@@ -15,6 +17,8 @@
 #define SCHEME             "https://"
 #define FINGERPRINT_PREFIX "sha256:"
 #define CONFIG_FIELDS      7u
+#define FOLLOWING_FIELDS   2u
+#define FORMER_KEPT_MAX    4u
 
 /* --- addresses --- */
 
@@ -111,6 +115,75 @@ bool remote_addresses_contain(const struct remote_addresses *list, const char *a
 	return false;
 }
 
+/* --- learned addresses --- */
+
+static bool is_learned_address(const char *text)
+{
+	const char *at = strchr(text, '@');
+	const size_t name_len = at ? (size_t)(at - text) : 0;
+	const char *ip = at ? at + 1 : text;
+	struct addr addr;
+
+	if (at &&
+	    (name_len == 0 || name_len > HOST_LEN_MAX || strspn(text, HOST_CHARACTERS) != name_len))
+		return false;
+	return addr_parse(ip, 0, &addr) == OK && addr.port != 0 && addr.scope == 0;
+}
+
+/* Returns whether it has added the address. */
+static bool add_learned(struct learned_addresses *list, const char *address)
+{
+	for (uint32_t i = 0; i < list->count; i++)
+		if (!strcmp(list->items[i], address))
+			return false;
+	if (list->count == LEARNED_ADDRESSES_MAX)
+		return false;
+	strcpy(list->items[list->count++], address);
+	return true;
+}
+
+void learned_addresses_parse(const char *text, struct learned_addresses *out)
+{
+	char address[LEARNED_ADDRESS_SIZE];
+
+	out->count = 0;
+	for (struct bytes rest = bytes_str(text); rest.len > 0;) {
+		const struct bytes item = bytes_trim(bytes_split(rest, ',', &rest), SEPARATORS);
+
+		if (!bytes_to_string(item, address, sizeof(address)))
+			continue;
+		for (char *c = address; *c; c++)
+			*c = (char)tolower((unsigned char)*c);
+		if (is_learned_address(address))
+			(void)add_learned(out, address);
+	}
+}
+
+const char *learned_addresses_format(const struct learned_addresses *list,
+				     char out[LEARNED_LIST_SIZE])
+{
+	out[0] = '\0';
+	for (uint32_t i = 0; i < list->count; i++)
+		text_append_item(out, LEARNED_LIST_SIZE, ",", list->items[i]);
+	return out;
+}
+
+bool learned_addresses_update(struct learned_addresses *list, const char *current)
+{
+	char before[LEARNED_LIST_SIZE], after[LEARNED_LIST_SIZE];
+	struct learned_addresses updated;
+	uint32_t former_count = 0;
+
+	learned_addresses_parse(current, &updated);
+	if (updated.count == 0)
+		return false;
+	for (uint32_t i = 0; i < list->count && former_count < FORMER_KEPT_MAX; i++)
+		former_count += add_learned(&updated, list->items[i]);
+	(void)learned_addresses_format(list, before);
+	*list = updated;
+	return strcmp(before, learned_addresses_format(list, after)) != 0;
+}
+
 /* --- credentials --- */
 
 static void format_digest(const uint8_t digest[crypto_hash_sha256_BYTES],
@@ -155,7 +228,8 @@ bool remote_token_is_valid(const char *token)
 enum err remote_config_encode(const struct remote_config *config, struct buffer *out)
 {
 	char addresses[REMOTE_LIST_SIZE];
-	struct pack p = pack_message(out, CONFIG_FIELDS);
+	char learned[LEARNED_LIST_SIZE];
+	struct pack p = pack_message(out, CONFIG_FIELDS + (config->follows ? FOLLOWING_FIELDS : 0));
 
 	pack_str(&p, remote_addresses_format(&config->addresses, addresses));
 	pack_str(&p, config->token);
@@ -164,12 +238,16 @@ enum err remote_config_encode(const struct remote_config *config, struct buffer 
 	pack_bool(&p, config->inspect);
 	pack_str(&p, config->user);
 	pack_str(&p, config->password);
+	if (config->follows) {
+		pack_str(&p, learned_addresses_format(&config->learned, learned));
+		pack_str(&p, config->preferred);
+	}
 	return pack_end(&p);
 }
 
 enum err remote_config_decode(struct bytes body, struct remote_config *out)
 {
-	char addresses[REMOTE_LIST_SIZE];
+	char addresses[REMOTE_LIST_SIZE], learned[LEARNED_LIST_SIZE] = "";
 	struct unpack u;
 
 	uint32_t n = unpack_begin(&u, body, CONFIG_FIELDS);
@@ -180,8 +258,18 @@ enum err remote_config_decode(struct bytes body, struct remote_config *out)
 	out->inspect = unpack_bool(&u);
 	unpack_str(&u, out->user, sizeof(out->user));
 	unpack_str(&u, out->password, sizeof(out->password));
+	out->follows = n >= CONFIG_FIELDS + FOLLOWING_FIELDS;
+	out->preferred[0] = '\0';
+	if (out->follows) {
+		unpack_str(&u, learned, sizeof(learned));
+		unpack_str(&u, out->preferred, sizeof(out->preferred));
+		n -= FOLLOWING_FIELDS;
+	}
+	learned_addresses_parse(learned, &out->learned);
 	if (remote_addresses_parse(addresses, &out->addresses) ||
 	    !remote_token_is_valid(out->token))
 		unpack_fail(&u, ERR_MALFORMED);
 	return unpack_end(&u, n - CONFIG_FIELDS);
 }
+
+CODEC(remote_news, FIELD_STR(schedulers), FIELD_STR(answering));

@@ -2,7 +2,8 @@
  *
  * They exchange the frames of the local socket. Request id REMOTE_SESSION_ID stands for the session:
  * the CLI first sends a remote_config under it, and the HTTPS client responds once it has chosen a
- * scheduler. An error under that id, then or later, ends the session. */
+ * scheduler. An error under that id, then or later, ends the session. The body of a response under
+ * REMOTE_NEWS_ID is a remote_news. */
 #pragma once
 
 #include <linux/limits.h>
@@ -12,6 +13,7 @@
 
 #define HTTPS_CLIENT_ARGUMENT "relay" /* argv[1] of witan-fetch */
 #define REMOTE_SESSION_ID     0u
+#define REMOTE_NEWS_ID        UINT64_MAX
 /* Twice the schedulers that `witan dev` can start; real clusters have three or five. */
 #define REMOTE_ADDRESSES_MAX 32u
 /* The longest DNS name, a port and the NUL. */
@@ -30,6 +32,24 @@ struct remote_addresses {
 	uint32_t count;
 };
 
+/* A scheduler that the cluster has named: IP:PORT, or NAME@IP:PORT if its certificate must be checked
+ * for that name. */
+#define LEARNED_ADDRESS_SIZE 320u
+/* More than vote in any cluster, with the former ones that are kept. */
+#define LEARNED_ADDRESSES_MAX 16u
+#define LEARNED_LIST_SIZE     (LEARNED_ADDRESSES_MAX * LEARNED_ADDRESS_SIZE)
+
+struct learned_addresses {
+	char items[LEARNED_ADDRESSES_MAX][LEARNED_ADDRESS_SIZE];
+	uint32_t count;
+};
+
+/* The HTTPS client's report of the header Witan-Schedulers. */
+struct remote_news {
+	char schedulers[LEARNED_LIST_SIZE];
+	char answering[LEARNED_ADDRESS_SIZE]; /* the session's address, given or learned */
+};
+
 /* At most one of `ca_file` and `fingerprint` is set. With neither, the system's CAs are trusted. */
 struct remote_config {
 	struct remote_addresses addresses;
@@ -41,6 +61,12 @@ struct remote_config {
 	/* If set, carry no RPCs; log in, and respond with the new token. */
 	char user[NAME_MAX_LEN + 1];
 	char password[REMOTE_PASSWORD_SIZE];
+	/* If set, send remote_news, and fall back on `learned`. */
+	bool follows;
+	struct learned_addresses learned;
+	/* One of either list that is tried first, so that not every command waits for dead ones. */
+	char preferred[LEARNED_ADDRESS_SIZE];
+	uint64_t preferred_since_s; /* wall time; not sent */
 };
 
 /* Parse hosts, HOST:PORT pairs and https URLs, separated by commas or white space. The default port
@@ -49,6 +75,14 @@ const char *remote_addresses_parse(const char *text, struct remote_addresses *ou
 const char *remote_addresses_format(const struct remote_addresses *list,
 				    char out[REMOTE_LIST_SIZE]);
 bool remote_addresses_contain(const struct remote_addresses *list, const char *address);
+
+/* Parse a comma-separated list. Skips what is no learned address, and whatever does not fit. */
+void learned_addresses_parse(const char *text, struct learned_addresses *out);
+const char *learned_addresses_format(const struct learned_addresses *list,
+				     char out[LEARNED_LIST_SIZE]);
+/* Put the `current` schedulers first, and keep a few of the others: one may only be restarting.
+ * Returns whether the list has changed. */
+bool learned_addresses_update(struct learned_addresses *list, const char *current);
 
 /* Normalize a SHA-256 digest in hex, with or without the `sha256:` prefix and colons. */
 bool remote_fingerprint_parse(const char *text, char out[REMOTE_FINGERPRINT_SIZE]);
@@ -59,3 +93,5 @@ bool remote_token_is_valid(const char *token);
 
 MUST_USE enum err remote_config_encode(const struct remote_config *config, struct buffer *out);
 MUST_USE enum err remote_config_decode(struct bytes body, struct remote_config *out);
+MUST_USE enum err remote_news_encode(const struct remote_news *news, struct buffer *out);
+MUST_USE enum err remote_news_decode(struct bytes body, struct remote_news *out);

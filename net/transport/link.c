@@ -255,6 +255,19 @@ void links_disconnect(struct links *l, const struct effect *effect, struct outbo
 		links_free_removed(l);
 }
 
+void links_check(const struct links *l, const struct effect *effect, struct outbox *outbox)
+{
+	must(effect->kind == EFFECT_CHECK_LINK);
+
+	const struct link *link = find_link(l, &effect->frame.peer, (uint8_t)effect->frame.purpose);
+
+	if (link == NULL || !link->connected)
+		return;
+	const struct peer peer = {.id = link->peer, .addr = link->addr, .link = link->conn};
+
+	outbox_check_link(outbox, &peer, effect->frame.purpose);
+}
+
 void links_back_off(struct links *l, bool back_off)
 {
 	l->backing_off = back_off;

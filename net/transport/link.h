@@ -104,6 +104,9 @@ void links_send(struct links *l, uint64_t now_us, const struct effect *effect,
 /* Execute an EFFECT_CLOSE_LINK: close the link `peer.link` or, if that is 0, all links with the
  * given id and purpose. No EVENT_LINK follows. */
 void links_disconnect(struct links *l, const struct effect *effect, struct outbox *outbox);
+/* Pass an EFFECT_CHECK_LINK on to the driver, for the link that a frame to its peer would use. The
+ * link must be connected, but need not be up: a stalled process completes no handshake. */
+void links_check(const struct links *l, const struct effect *effect, struct outbox *outbox);
 /* Close the links that the trust state no longer allows, and present this node's certificate on the
  * others if it has changed. Like links_step(), this delivers events. */
 void links_trust_changed(struct links *l, uint64_t now_us, uint64_t wall_us, struct outbox *outbox);

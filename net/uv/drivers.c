@@ -224,6 +224,17 @@ static void send_packet(struct drivers *d, const struct effect *effect)
 		udp_send(&d->udp[view], effect->send.to, effect->send.body);
 }
 
+static void check_link(struct drivers *d, const struct effect *effect)
+{
+	const struct event event = {
+		.kind = EVENT_LINK_ACKED,
+		.link = {.peer = effect->frame.peer, .purpose = effect->frame.purpose},
+	};
+
+	if (stream_is_acked(d->streams, effect->frame.peer.link))
+		sink_defer(&d->sink, &event);
+}
+
 int drivers_dispatch(struct drivers *d, const struct effect *effect)
 {
 	switch ((int)effect->kind) {
@@ -242,6 +253,9 @@ int drivers_dispatch(struct drivers *d, const struct effect *effect)
 		return 0;
 	case EFFECT_HANGUP:
 		stream_hangup(d->streams, effect->stream.conn);
+		return 0;
+	case EFFECT_CHECK_LINK:
+		check_link(d, effect);
 		return 0;
 	case EFFECT_APPEND:
 	case EFFECT_SYNC:

@@ -1,17 +1,21 @@
-/* Measures the disk, and checks the configuration file when it has changed. */
+/* Measures the disk, looks for a dropped replica, and checks the configuration file when it has changed. */
 #include "net/uv/file_monitor.h"
 
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "core/base/must.h"
 #include "core/os/disk_capacity.h"
 #include "core/os/fd.h"
+#include "sched/store/embedded/embedded.h"
 
 #define INTERVAL_S 5u
 #define HANG_S     20u
@@ -21,6 +25,7 @@ struct measurement {
 	struct file_monitor *monitor;
 	char *data_dir, *config_path; /* copies, because a hung thread outlives the loop */
 	struct host_disk disk;
+	char dropped_dir[sizeof(((struct host_status *)0)->dropped_dir)];
 	bool tries_write;
 	uint64_t config_stamp;
 };
@@ -59,6 +64,24 @@ static void try_write(const char *data_dir, struct host_disk *disk)
 	}
 }
 
+static void find_dropped_dir(struct measurement *measurement)
+{
+	DIR *directory = opendir(measurement->data_dir);
+	char *last = measurement->dropped_dir;
+	const struct dirent *entry;
+
+	if (!directory)
+		return;
+	while ((entry = readdir(directory)) != NULL) {
+		const size_t size = strlen(entry->d_name) + 1;
+
+		if (fnmatch(DROPPED_DIR_PATTERN, entry->d_name, 0) == 0 &&
+		    size <= sizeof(measurement->dropped_dir) && strcmp(entry->d_name, last) > 0)
+			memcpy(last, entry->d_name, size);
+	}
+	closedir(directory);
+}
+
 static uint64_t stamp_of(const char *path)
 {
 	struct stat st;
@@ -76,6 +99,7 @@ static void measure(struct blocking_task *task)
 	measurement->disk = measure_disk(measurement->data_dir);
 	if (!measurement->disk.failure && measurement->tries_write)
 		try_write(measurement->data_dir, &measurement->disk);
+	find_dropped_dir(measurement);
 	measurement->config_stamp = stamp_of(measurement->config_path);
 }
 
@@ -97,6 +121,7 @@ static void apply(struct file_monitor *monitor, const struct measurement *measur
 	monitor->measurement = NULL;
 	monitor->config_stamp = measurement->config_stamp;
 	status->disk = measurement->disk;
+	memcpy(status->dropped_dir, measurement->dropped_dir, sizeof(status->dropped_dir));
 	if (has_changed || status->config_error[0] != '\0')
 		file_monitor_check_config(monitor);
 }

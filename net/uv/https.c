@@ -2,6 +2,7 @@
 #include "net/uv/https.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
 #include <sodium.h>
@@ -18,6 +19,7 @@
 #include "core/os/fd.h"
 #include "core/os/process.h"
 #include "core/proto/credentials.h"
+#include "core/proto/node_info.h"
 #include "net/os/sockaddr.h"
 
 #define HELPER_NAME "witan-http"
@@ -93,7 +95,7 @@ static bool binds_to_any(const struct loop_options *options)
 /* Returns true if the attempt failed and is worth repeating. */
 static bool attempt_bind(struct https_supervisor *s)
 {
-	uint16_t port = (uint16_t)s->options->config->public_port;
+	const uint16_t port = s->status.is_relay ? (uint16_t)s->relay.port : s->port;
 	const struct addr wildcard = {.family = ADDR_V6};
 	bool any = binds_to_any(s->options);
 	int fd = listen_on(addr_with_port(any ? wildcard : s->options->addr, port));
@@ -154,6 +156,7 @@ static void give_up(struct https_supervisor *s)
 {
 	s->status.state = HTTPS_FAILED;
 	s->status.failure_is_warning =
+		s->status.is_relay ||
 		s->options->config->origin[SETTING_public_port] == ORIGIN_DEFAULT;
 	release_port(s);
 	log_line(s, LOG_LEVEL_WARN, "not serving HTTPS: %s", s->status.error);
@@ -194,9 +197,11 @@ static void handle_exit(struct https_child *child)
 static void handle_status(struct https_supervisor *s, struct https_status *status)
 {
 	memcpy(status->url, s->status.url, sizeof status->url);
+	status->is_relay = s->status.is_relay;
 	if (status->error[0])
 		log_line(s, LOG_LEVEL_ERROR, "%s", status->error);
-	if (status->state != s->status.state || status->expires_us != s->status.expires_us)
+	if (!status->is_relay &&
+	    (status->state != s->status.state || status->expires_us != s->status.expires_us))
 		log_line(s, LOG_LEVEL_INFO, "serving HTTPS: url=%s ca=%s expires=%s", status->url,
 			 status->fingerprint[0] ? status->fingerprint : "external",
 			 text_time(status->expires_us).s);
@@ -302,6 +307,22 @@ static int spawn_helper(char *program, int listener, struct https_child *child)
 	return rc;
 }
 
+/* A helper that does not read is stuck. Its replacement gets everything again. */
+static void send_to_helper(const struct https_supervisor *s, struct bytes message)
+{
+	if (send(s->child->fds[CHANNEL_CONTROL], message.data, message.len, MSG_NOSIGNAL) < 0)
+		kill(s->child->pid, SIGKILL);
+}
+
+static void send_schedulers(const struct https_supervisor *s)
+{
+	AUTO_BUFFER message = BUFFER_INIT(HTTPS_MESSAGE_MAX);
+
+	must_ok(buffer_append(&message, bytes_of(&(uint8_t){HTTPS_SCHEDULERS_TAG}, 1)));
+	must_ok(https_schedulers_encode(&s->schedulers, &message));
+	send_to_helper(s, buffer_bytes(&message));
+}
+
 static void start_helper(struct https_supervisor *s)
 {
 	struct https_child *child = must_calloc(1, sizeof *child);
@@ -331,6 +352,7 @@ static void start_helper(struct https_supervisor *s)
 	s->child = child;
 	uv_timer_start(&s->timer, on_ping_timer, PING_INTERVAL_MS, PING_INTERVAL_MS);
 	https_supervisor_reload(s);
+	send_schedulers(s);
 }
 
 static void on_timer(uv_timer_t *timer)
@@ -345,17 +367,84 @@ static void on_timer(uv_timer_t *timer)
 		start_helper(s);
 }
 
+/* --- relaying --- */
+
+static bool may_relay(const struct loop_options *options)
+{
+	const struct config *config = options->config;
+	const bool is_turned_off =
+		config->public_port == 0 && config->origin[SETTING_public_port] != ORIGIN_DEFAULT;
+
+	return options->roles == ROLE_WORKER && !is_turned_off;
+}
+
+static void load_relay_record(struct https_supervisor *s)
+{
+	AUTO_BUFFER contents = BUFFER_INIT(HTTPS_RELAY_FILE_MAX);
+	char path[PATH_MAX + sizeof HTTPS_RELAY_FILE];
+
+	snprintf(path, sizeof path, "%s/" HTTPS_RELAY_FILE, s->options->root);
+	if (!file_read_at(AT_FDCWD, path, &contents))
+		return;
+	if (https_relay_record_decode(buffer_bytes(&contents), &s->relay) != OK) {
+		log_line(s, LOG_LEVEL_WARN, "not relaying HTTPS: %s is damaged; delete it", path);
+		return;
+	}
+	s->status.is_relay = true;
+	s->status.relay_key_id = https_relay_key_id(s->relay.key);
+}
+
+static void start_relaying(struct https_supervisor *s)
+{
+	log_line(s, LOG_LEVEL_INFO, "relaying HTTPS to the schedulers: port=%u", s->relay.port);
+	s->bind_attempts = 0;
+	on_timer(&s->timer);
+}
+
+/* A refused connection sends clients to their next address at once. */
+static void stop_relaying(struct https_supervisor *s)
+{
+	log_line(s, LOG_LEVEL_INFO, "not relaying HTTPS until a scheduler serves it");
+	uv_timer_stop(&s->timer);
+	if (s->child)
+		(void)child_kill(s->child);
+	release_port(s);
+}
+
+void https_supervisor_turn(struct https_supervisor *s)
+{
+	if (!s->has_turned && may_relay(s->options))
+		load_relay_record(s);
+	s->has_turned = true;
+	if (s->applied_revision == s->schedulers.revision)
+		return;
+	s->applied_revision = s->schedulers.revision;
+	if (s->status.is_relay && s->schedulers.count == 0)
+		stop_relaying(s);
+	else if (s->child)
+		send_schedulers(s);
+	else if (s->status.is_relay && !uv_is_active((uv_handle_t *)&s->timer))
+		start_relaying(s);
+}
+
+/* --- the settings, opening and closing --- */
+
 void https_supervisor_reload(struct https_supervisor *s)
 {
 	const struct config *config = s->options->config;
-	struct https_settings settings;
+	struct https_settings settings = {.is_relay = s->status.is_relay};
 	AUTO_BUFFER message = BUFFER_INIT(HTTPS_MESSAGE_MAX);
 
 	if (!s->child)
 		return;
 	s->child->ca_secret = ca_secret(s);
-	crypto_kdf_derive_from_key(settings.ca_seed, sizeof settings.ca_seed, 1, "https-ca",
-				   s->child->ca_secret);
+	if (settings.is_relay) {
+		memcpy(settings.relay_key, s->relay.key, sizeof settings.relay_key);
+	} else {
+		crypto_kdf_derive_from_key(settings.ca_seed, sizeof settings.ca_seed, 1, "https-ca",
+					   s->child->ca_secret);
+		https_relay_key_derive(s->child->ca_secret, settings.relay_key);
+	}
 	snprintf(settings.socket, sizeof settings.socket, "%s", s->options->socket);
 	snprintf(settings.name, sizeof settings.name, "%s", config->name);
 	snprintf(settings.names, sizeof settings.names, "%s,%s%s%s",
@@ -366,39 +455,20 @@ void https_supervisor_reload(struct https_supervisor *s)
 	snprintf(settings.key_file, sizeof settings.key_file, "%s", config->public_key_file);
 	snprintf(settings.proxies, sizeof settings.proxies, "%s", config->public_proxies);
 	must_ok(https_settings_encode(&settings, &message));
-	/* A helper that does not read is stuck. Its replacement gets the settings. */
-	if (send(s->child->fds[CHANNEL_CONTROL], message.data, message.len, MSG_NOSIGNAL) < 0)
-		kill(s->child->pid, SIGKILL);
-	sodium_memzero(settings.ca_seed, sizeof settings.ca_seed);
+	send_to_helper(s, buffer_bytes(&message));
+	sodium_memzero(&settings, sizeof settings);
 	sodium_memzero(message.data, message.len);
 }
 
-enum err https_supervisor_open(struct https_supervisor *s, uv_loop_t *loop,
-			       const struct loop_options *options)
+void https_supervisor_open(struct https_supervisor *s, uv_loop_t *loop,
+			   const struct loop_options *options)
 {
-	const struct config *config = options->config;
-	struct addr addr = addr_with_port(config_advertised(config, options->addr),
-					  (uint16_t)config->public_port);
-
-	*s = (struct https_supervisor){
-		.options = options, .listener = -1, .backoff_ms = BACKOFF_MIN_MS};
+	*s = (struct https_supervisor){.options = options, .listener = -1};
 	uv_timer_init(loop, &s->timer);
 	s->timer.data = s;
-	if (!options->serve_https)
-		return OK;
-	s->status.state = HTTPS_STARTING;
-	snprintf(s->status.url, sizeof s->status.url, "https://%s", addr_text(addr).s);
-	if (config->origin[SETTING_public_port] != ORIGIN_DEFAULT) {
-		while (attempt_bind(s))
-			uv_sleep(BIND_RETRY_MS);
-		if (s->listener < 0)
-			return ERR_REFUSED;
-	}
-	on_timer(&s->timer);
-	return OK;
 }
 
-void https_supervisor_close(struct https_supervisor *s)
+static void stop_serving(struct https_supervisor *s)
 {
 	if (s->child) {
 		struct pollfd hangup = {.fd = s->child->fds[CHANNEL_CONTROL]};
@@ -409,5 +479,53 @@ void https_supervisor_close(struct https_supervisor *s)
 		(void)child_kill(s->child);
 	}
 	release_port(s);
+	uv_timer_stop(&s->timer);
+}
+
+static void choose_port(struct https_supervisor *s, uint16_t port)
+{
+	const struct addr self = config_advertised(s->options->config, s->options->addr);
+
+	s->port = port;
+	s->bind_attempts = 0;
+	s->backoff_ms = BACKOFF_MIN_MS;
+	s->status = (struct https_status){.state = port != 0 ? HTTPS_STARTING : HTTPS_DISABLED};
+	if (port != 0)
+		snprintf(s->status.url, sizeof s->status.url, "https://%s",
+			 addr_text(addr_with_port(self, port)).s);
+}
+
+enum err https_supervisor_start(struct https_supervisor *s, uint16_t port)
+{
+	const struct config *config = s->options->config;
+
+	choose_port(s, port);
+	if (port == 0)
+		return OK;
+	if (config->origin[SETTING_public_port] != ORIGIN_DEFAULT && config->public_port == port) {
+		while (attempt_bind(s))
+			uv_sleep(BIND_RETRY_MS);
+		if (s->listener < 0)
+			return ERR_REFUSED;
+	}
+	on_timer(&s->timer);
+	return OK;
+}
+
+void https_supervisor_set_port(struct https_supervisor *s, uint16_t port)
+{
+	if (port == s->port)
+		return;
+	stop_serving(s);
+	choose_port(s, port);
+	if (port != 0)
+		on_timer(&s->timer);
+	else
+		log_line(s, LOG_LEVEL_INFO, "not serving HTTPS: the cluster's policy turns it off");
+}
+
+void https_supervisor_close(struct https_supervisor *s)
+{
+	stop_serving(s);
 	uv_close((uv_handle_t *)&s->timer, NULL);
 }

@@ -8,6 +8,8 @@
 
 #include "core/base/limits.h"
 #include "core/base/must.h"
+#include "core/os/process.h"
+#include "net/uv/credential_exposure.h"
 #include "sched/keeper/os/client.h"
 #include "sched/proto/messages/keeper_protocol.h"
 #include "sched/proto/messages/keeper_rlimits.h"
@@ -15,6 +17,7 @@
 struct keeper_link {
 	uv_loop_t *loop;
 	struct keeper_start_options options;
+	const struct config *config;
 	struct id_text node;
 	struct job_rlimits rlimits;
 	struct event_sink sink;
@@ -43,11 +46,19 @@ struct keeper_link *keeper_link_open(uv_loop_t *loop, const char *root, struct i
 	must(root[0] == '/');
 	link->loop = loop;
 	link->node = id_text(node);
-	link->options = (struct keeper_start_options){.data_dir = root,
-						      .node = link->node.s,
-						      .user = config->job_user,
-						      .cgroup = config->job_cgroup,
-						      .service = config->keeper_socket};
+	link->options = (struct keeper_start_options){
+		.data_dir = root,
+		.node = link->node.s,
+		.user = config->job_user,
+		.cgroup = config->job_cgroup,
+		.service = config->keeper_socket,
+		.private_paths = {getenv("HOME"), config->path, config->key_path, config->socket,
+				  config->invite_file, config->public_key_file,
+				  config->etcd_key_file, config->kubernetes_token_file,
+				  getenv("AWS_SHARED_CREDENTIALS_FILE"), getenv("AWS_CONFIG_FILE"),
+				  getenv("AWS_WEB_IDENTITY_TOKEN_FILE"),
+				  getenv("AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE")}};
+	link->config = config;
 	link->rlimits = job_rlimits_of(config);
 	link->sink = sink;
 	buffer_init(&link->unreachable, KEEPER_FRAME_MAX);
@@ -126,6 +137,17 @@ static void on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *buf)
 	sink_emit(&link->sink, &(struct event){.kind = EVENT_KEEPER, .keeper.up = false});
 }
 
+static void queue_credential_guard(struct connection *conn)
+{
+	struct credential_guard guard;
+	AUTO_BUFFER body = BUFFER_INIT(KEEPER_FRAME_MAX);
+
+	if (!credential_exposure_find(conn->link->config, process_getenv, &guard))
+		return;
+	must_ok(credential_guard_encode(&guard, &body));
+	must_ok(keeper_frame_encode(buffer_bytes(&body), &conn->out));
+}
+
 static void queue_rlimits(struct connection *conn)
 {
 	const struct keeper_rlimits message = {KEEPER_RLIMITS, conn->link->rlimits};
@@ -184,6 +206,7 @@ static int connect_keeper(struct keeper_link *link, struct bytes first_message)
 		disconnect(conn);
 		return -rc;
 	}
+	queue_credential_guard(conn);
 	queue_rlimits(conn);
 	event.keeper.up = true;
 	sink_defer(&link->sink, &event);

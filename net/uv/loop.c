@@ -2,6 +2,7 @@
 #include "net/uv/loop.h"
 
 #include <malloc.h>
+#include <pwd.h>
 #include <signal.h>
 #include <sodium.h>
 #include <stdio.h>
@@ -93,6 +94,11 @@ static void flush_log(const struct event_loop *loop, uint32_t stall_ms)
 {
 	if (loop->options->log_queue != NULL)
 		(void)log_queue_flush(loop->options->log_queue, stall_ms);
+}
+
+static uint16_t https_port(const struct event_loop *loop)
+{
+	return loop->options->serve_https ? loop->ops->https_port(loop->node) : 0;
 }
 
 /* --- effects --- */
@@ -233,11 +239,14 @@ static void run_turn(struct event_loop *loop)
 			on_event(loop, &(struct event){.kind = EVENT_WAKE});
 		flush_outbox(loop);
 	} while (loop->deferred_count > 0 && !loop->done && ++round < TURN_ROUNDS_MAX);
+	https_supervisor_turn(&loop->https);
 	if (loop->turn_started_us != 0)
 		metrics_observe(&loop->metrics, METRIC_TURN,
 				clock_now_us() - loop->turn_started_us);
 	if (!loop->monitor.has_joined && loop->ops->has_joined)
 		loop->monitor.has_joined = loop->ops->has_joined(loop->node);
+	if (!loop->done)
+		https_supervisor_set_port(&loop->https, https_port(loop));
 	loop->turn_started_us = 0;
 }
 
@@ -381,10 +390,25 @@ static uint32_t online_cpu_count(void)
 	return count < 1 ? 1 : (uint32_t)count;
 }
 
+struct own_account {
+	char name[NAME_MAX_LEN + 1]; /* "" if the uid has none */
+};
+
+static struct own_account own_account(void)
+{
+	const struct passwd *entry = getpwuid(geteuid());
+	struct own_account account = {""};
+
+	if (entry && strlen(entry->pw_name) < sizeof(account.name))
+		memcpy(account.name, entry->pw_name, strlen(entry->pw_name));
+	return account;
+}
+
 static enum err open_node(struct event_loop *loop, char error[DRIVERS_ERROR_MAX])
 {
 	const struct loop_options *options = loop->options;
 	struct disk_reader disk = data_dir_disk(&loop->drivers.data_dir);
+	const struct own_account account = own_account();
 	struct node_options node_options = {
 		.config = options->config,
 		.gpus = options->gpus,
@@ -399,6 +423,7 @@ static enum err open_node(struct event_loop *loop, char error[DRIVERS_ERROR_MAX]
 		.machine_size = machine_size_detect,
 		.compress = block_compress,
 		.uid = geteuid(),
+		.account = account.name,
 		.now_us = clock_now_us(),
 		.wall_us = clock_wall_us(),
 		.root = options->root,
@@ -409,6 +434,7 @@ static enum err open_node(struct event_loop *loop, char error[DRIVERS_ERROR_MAX]
 		.is_container_main = container_ends_with_this_process(),
 		.metrics = &loop->metrics,
 		.https = &loop->https.status,
+		.https_schedulers = &loop->https.schedulers,
 		.host = &loop->monitor.status,
 	};
 
@@ -449,12 +475,13 @@ static struct event_loop *loop_open(const struct loop_options *options,
 		free(loop);
 		return NULL;
 	}
-	enum err err = https_supervisor_open(&loop->https, &loop->drivers.loop, options);
-	if (err == OK)
-		err = open_node(loop, error);
-	else
+	https_supervisor_open(&loop->https, &loop->drivers.loop, options);
+	enum err err = open_node(loop, error);
+	if (err == OK && (err = https_supervisor_start(&loop->https, https_port(loop))) != OK) {
 		snprintf(error, DRIVERS_ERROR_MAX, "%.*s", (int)DRIVERS_ERROR_MAX - 1,
 			 loop->https.status.error);
+		loop->ops->close(loop->node);
+	}
 	if (err != OK) {
 		/* EXIT_CONFIG tells systemd that a restart would not help. */
 		*exit_code = err == ERR_VERSION ? EXIT_CONFIG : EXIT_ERROR;
@@ -479,11 +506,11 @@ static uint32_t report_interruption(const struct event_loop *loop)
 		terminal_interrupt_defer();
 		return 0;
 	}
-	const uint32_t jobs = loop->ops->unfinished_jobs(loop->node);
+	const struct unfinished_jobs jobs = loop->ops->unfinished_jobs(loop->node);
 
 	(void)signal(SIGINT, SIG_IGN);
 	loop->options->on_interrupted(loop->options->log_context, jobs);
-	return jobs;
+	return unfinished_jobs_count(jobs);
 }
 
 static void loop_close(struct event_loop *loop)

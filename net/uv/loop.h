@@ -10,6 +10,7 @@
 #include "core/base/addr.h"
 #include "core/machine/log.h"
 #include "net/node/node.h"
+#include "net/node/unfinished_jobs.h"
 
 /* The state machine to run: the node, or a substitute in tests. See net/node/node.h for the
  * contracts. */
@@ -22,7 +23,8 @@ struct loop_ops {
 	/* The rest may be NULL. */
 	void (*trim)(void *context);
 	bool (*has_joined)(const void *context);
-	uint32_t (*unfinished_jobs)(const void *context);
+	struct unfinished_jobs (*unfinished_jobs)(const void *context);
+	uint16_t (*https_port)(const void *context);
 };
 
 extern const struct loop_ops loop_node_ops; /* the real node; see node_adapter.c */
@@ -42,7 +44,7 @@ struct loop_options {
 	struct addr addr;    /* private address, with the RPC port */
 	uint8_t roles;       /* ROLE_* bits */
 	bool self_restarted; /* the previous run, at this address, returned EXIT_RESTART */
-	bool serve_https;    /* run witan-http on public_port */
+	bool serve_https;    /* run witan-http while the node has a port for it */
 	bool is_dev;         /* under `witan dev` */
 	struct agent_role agent;
 	void *log_context;
@@ -62,7 +64,7 @@ struct loop_options {
 	bool (*search_networks)(void *context, bool has_joined);
 	/* Called with `log_context` at the end of a run that only Ctrl-C has stopped, with the result of
 	 * node_unfinished_jobs(); may be NULL. SIGINT is ignored from then until the next run. */
-	void (*on_interrupted)(void *context, uint32_t unfinished_jobs);
+	void (*on_interrupted)(void *context, struct unfinished_jobs jobs);
 	/* Called with `log_context` when the configuration file has changed; may be NULL. Returns false,
 	 * with the reason in `error`, if a reload would be refused. */
 	bool (*check_config)(void *context, char error[CONFIG_ERROR_MAX]);

@@ -40,9 +40,14 @@ static bool has_joined(const void *context)
 	return node_has_joined(context);
 }
 
-static uint32_t unfinished_jobs(const void *context)
+static struct unfinished_jobs unfinished_jobs(const void *context)
 {
 	return node_unfinished_jobs(context);
+}
+
+static uint16_t https_port(const void *context)
+{
+	return node_https_port(context);
 }
 
 const struct loop_ops loop_node_ops = {
@@ -54,4 +59,5 @@ const struct loop_ops loop_node_ops = {
 	.trim = trim_node,
 	.has_joined = has_joined,
 	.unfinished_jobs = unfinished_jobs,
+	.https_port = https_port,
 };

@@ -2,9 +2,11 @@
 #include "net/uv/stream.h"
 
 #include <errno.h>
+#include <linux/sockios.h>
 #include <netinet/tcp.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <unistd.h>
 
 #include "core/base/must.h"
@@ -467,6 +469,20 @@ void stream_flush(struct streams *s)
 {
 	while (!LIST_EMPTY(&s->dirty))
 		write_pending(LIST_FIRST(&s->dirty)); /* removes it from the list */
+}
+
+bool stream_is_acked(const struct streams *s, uint64_t conn)
+{
+	const struct stream *stream = stream_find(s, conn);
+	int fd, unacked_bytes;
+
+	if (stream == NULL || stream->state != STREAM_OPEN)
+		return false;
+	if (stream->pending_count > 0 || uv_stream_get_write_queue_size(&stream->stream) > 0)
+		return false;
+	if (uv_fileno(&stream->handle, &fd) != 0 || ioctl(fd, SIOCOUTQ, &unacked_bytes) != 0)
+		return false;
+	return unacked_bytes == 0;
 }
 
 /* --- setup and teardown --- */

@@ -60,6 +60,9 @@ void stream_write_stored(struct streams *s, uint64_t conn, struct bytes body,
 			 struct buffer *storage);
 void stream_hangup(struct streams *s, uint64_t conn);
 void stream_flush(struct streams *s);
+/* True if the TCP connection is open, and the other end has acknowledged all its output. A kernel
+ * does that even while its process reads nothing. */
+bool stream_is_acked(const struct streams *s, uint64_t conn);
 /* Release the pages of the read buffer. */
 void streams_trim(struct streams *s);
 /* Stop emitting events, and flush pending output for up to EXIT_FLUSH_MS. The driver is freed

@@ -110,7 +110,8 @@ CODEC_TABLE(result_source, result_source,
 	    FIELDS_IF_SET(FIELD_BOOL(was_confirmed)),
 	    FIELDS_IF_SET(FIELD_BOOL(worker_is_removed)),
 	    FIELDS_IF_SET(FIELD_BOOL(may_have_saved), FIELD_BOOL(has_saved)),
-	    FIELDS_IF_SET(FIELD_BOOL(job_has_failed), FIELD_U32(job_end_reason)));
+	    FIELDS_IF_SET(FIELD_BOOL(job_has_failed), FIELD_U32(job_end_reason)),
+	    FIELDS_IF_SET(FIELD_STR(worker_name)));
 
 CODEC(results_page,
       FIELD_ID(job),

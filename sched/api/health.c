@@ -15,6 +15,7 @@ static const enum problem_kind kinds[CONDITION_COUNT] = {
 	[CONDITION_NO_REDUNDANCY] = PROBLEM_NO_REDUNDANCY,
 	[CONDITION_NO_STANDBY] = PROBLEM_NO_STANDBY,
 	[CONDITION_VOTER_DOWN] = PROBLEM_VOTER_DOWN,
+	[CONDITION_TWO_STORES] = PROBLEM_SPLIT_BRAIN,
 	[CONDITION_HELD] = PROBLEM_HELD,
 	[CONDITION_ISOLATED] = PROBLEM_ISOLATED,
 	[CONDITION_NO_DIRECTOR] = PROBLEM_NO_DIRECTOR,
@@ -59,6 +60,8 @@ enum health_condition health_assess(const struct health_facts *facts)
 		return CONDITION_NO_DIRECTOR;
 	if (facts->state == ROLE_HELD)
 		return CONDITION_HELD;
+	if (facts->two_stores)
+		return CONDITION_TWO_STORES;
 	if (facts->voter_down)
 		return CONDITION_VOTER_DOWN;
 	if (facts->state == ROLE_UNCOUPLED && !facts->one_voter)
@@ -72,7 +75,15 @@ enum health_condition health_assess(const struct health_facts *facts)
 const struct problem_description *health_describe(enum health_condition condition)
 {
 	static const struct problem_description ok = {.name = "ok", .problem = "", .fix = ""};
+	/* Unlike two generations, both go on scheduling. */
+	static const struct problem_description two_stores = {
+		.name = "two-stores",
+		.problem = "the cluster has two stores, and replaces no scheduler",
+		.fix = "run `witan store`, then retire one",
+		.level = HEALTH_DEGRADED};
 
+	if (condition == CONDITION_TWO_STORES)
+		return &two_stores;
 	return condition == CONDITION_OK ? &ok : problem_describe(health_problem_kind(condition));
 }
 

@@ -17,6 +17,7 @@ enum health_condition {
 	CONDITION_NO_REDUNDANCY,
 	CONDITION_NO_STANDBY,
 	CONDITION_VOTER_DOWN,
+	CONDITION_TWO_STORES,
 	CONDITION_HELD,
 	CONDITION_ISOLATED,
 	CONDITION_NO_DIRECTOR,
@@ -35,6 +36,7 @@ struct health_facts {
 	enum role_state state;
 	bool external; /* the state is in an external database */
 	bool split_brain;
+	bool two_stores;
 	bool quorum_lost;
 	bool voter_down;
 	bool one_voter;

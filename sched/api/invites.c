@@ -11,4 +11,5 @@ CODEC(invite_request,
       FIELD_U32_IN(ttl_s, 0, INVITE_TTL_MAX_S),
       FIELD_ID(node),
       FIELDS_IF_SET(FIELD_STR(labels)),
-      FIELDS_IF_SET(FIELD_TEXT(login_users, LOGIN_USERS_MAX_LEN)));
+      FIELDS_IF_SET(FIELD_TEXT(login_users, LOGIN_USERS_MAX_LEN)),
+      FIELDS_IF_SET(FIELD_BOOL(or_spare)));

@@ -13,7 +13,7 @@
 /* Added to `roles` if there are labels or login users. */
 #define INVITE_HAS_LABELS 0x80u
 
-/* [id, hash, roles, uses, ttl_s, node, labels, login_users] */
+/* [id, hash, roles, uses, ttl_s, node, labels, login_users, or_spare] */
 struct invite_request {
 	struct invite_id id; /* RPC_INVITE_REVOKE reads only this */
 	struct invite_hash hash;
@@ -23,6 +23,8 @@ struct invite_request {
 	struct id node; /* RPC_INVITE_REDEEM: the node that wants `roles` */
 	char labels[CERTIFIED_LABELS_MAX_LEN + 1]; /* to certify */
 	struct bytes login_users;
+	/* RPC_INVITE_REDEEM: refuse this scheduler if there are enough, and it will ask as a spare. */
+	bool or_spare;
 };
 
 MUST_USE enum err invite_request_encode(const struct invite_request *request, struct buffer *out);

@@ -180,6 +180,10 @@
 	  API("remaining", "Waiting, and not cancelled", .parent = "array"))                       \
 	X(JOB_COLUMN_ERRORED_INDEXES, NUMBERS, "ERRORED INDEXES", IN_DETAIL(IN_JSON),              \
 	  API("errored_indexes", "The failed elements that were not cancelled"))                   \
+	X(JOB_COLUMN_FENCE, NUMBER, "FENCE", IN_BOTH(IN_JSON),                                     \
+	  API("fence", "With always: WITAN_FENCE of its latest attempt"))                          \
+	X(JOB_COLUMN_RESTARTS, NUMBER, "RESTARTS", IN_BOTH(IN_JSON),                               \
+	  API("restarts", "With always: how often it has started again; otherwise null"))          \
 	X(JOB_COLUMN_ARRAY_NEXT, NUMBER, "ARRAY NEXT INDEX", IN_BOTH(IN_CLIENT), NO_API)           \
 	X(JOB_COLUMN_ARRAY_OUT_OF_TURN, NUMBER, "ARRAY OUT OF TURN", IN_DETAIL(IN_CLIENT), NO_API) \
 	X(JOB_COLUMN_GANG_NODES, NUMBER, "GANG NODES", IN_BOTH(IN_CLIENT), NO_API)                 \

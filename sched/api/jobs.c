@@ -147,7 +147,8 @@ CODEC_CHECKED(job_status, derive_end_reason,
 	      FIELDS_IF(has_end_reason, FIELD_ENUM(end_reason, END_REASON_LIMIT)),
 	      FIELDS_IF_SET(FIELD_BOOL(output_is_denied)),
 	      FIELDS_IF_SET(FIELD_BOOL(input_is_withheld)),
-	      FIELDS_IF_SET(FIELD_U32(block_end)));
+	      FIELDS_IF_SET(FIELD_U32(block_end)),
+	      FIELDS_IF_SET(FIELD_BOOL(output_is_log)));
 
 const char *job_status_step_name(const struct job_status *status, uint32_t step,
 				 char out[NAME_MAX_LEN + 1])

@@ -150,6 +150,7 @@ struct job_status {
 	bool input_is_withheld; /* see sched/job/spec/job_stdin.h; likewise */
 	/* The first step after those that run beside `step`; 0 if there are none. */
 	uint32_t block_end;
+	bool output_is_log; /* it has `always`, so losing the oldest part is no failure; only if true */
 };
 
 /* A lost attempt never reported its output. Without a reason, the exit code is the attempt's own. */

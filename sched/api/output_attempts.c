@@ -347,11 +347,28 @@ static bool find_unread_step(const struct output_attempts *a, uint32_t *out)
 	return false;
 }
 
+/* Between two attempts, the status names none, but the last one's output tells why the job keeps failing.
+ * A follower of a job that will end waits for the next instead, because `run` needs only that. */
+static bool has_unread_ended_attempt(const struct output_attempts *a)
+{
+	const struct job_status *status = a->status;
+
+	if (a->selection->attempt > 0 || status->step_count > 1 || last_attempt(a, 0) > 0)
+		return false;
+	if (a->at.attempt >= status->attempt || status->out_size + status->err_size == 0)
+		return false;
+	return status->output_is_log || (status->state == JOB_SCHEDULED && !a->selection->follow);
+}
+
 bool output_attempts_advance(struct output_attempts *a)
 {
 	const uint32_t selected = a->selection->attempt;
 	uint32_t step;
 
+	if (has_unread_ended_attempt(a)) {
+		a->at = (struct output_position){.attempt = a->status->attempt};
+		return true;
+	}
 	if (selected > 0 ? !find_step_of_attempt(a, &step) : !find_unread_step(a, &step))
 		return false;
 	a->at = (struct output_position){

@@ -34,7 +34,7 @@
 	  .level = HEALTH_UNAVAILABLE) \
 	X(PROBLEM_DISK_FAULT, "fault", NODE, CRITICAL, \
 	  "the scheduler's disk is full, over quota, stalled or has failed", \
-	  "check that scheduler's disk and log (of a service: journalctl -u scheduler)", \
+	  "check that scheduler's disk and log (of a service: journalctl -t witan)", \
 	  .level = HEALTH_UNAVAILABLE) \
 	X(PROBLEM_DATABASE_FAULT, "database-fault", NODE, CRITICAL, \
 	  "the scheduler cannot use its database", \
@@ -83,6 +83,10 @@
 	X(PROBLEM_STORE_RESERVE, "store-reserve", NODE, ERROR, \
 	  "its replica stops once the reserved log space is used up", \
 	  "free some space on the disk of its data directory now") \
+	X(PROBLEM_STATE_DROPPED, "state-dropped", NODE, ERROR, \
+	  "it was confirmed as lost, and the cluster may lack its last jobs and other changes", \
+	  "run `witan store dropped` there, as root or the node's user: it lists the jobs to submit " \
+	  "again, and says how to clear this entry") \
 	X(PROBLEM_FILES_FULL, "files-full", NODE, WARNING, \
 	  "it is near its limit of stored files, where it refuses uploads", \
 	  "raise files_max there, let jobs with uploads end, fetch replicated results, or archive " \
@@ -182,6 +186,11 @@
 	  "jobs are queued, and no worker in service can run them", \
 	  "add or enable a worker that fits, or cancel them; `witan why` explains each", \
 	  .after_s = 30) \
+	X(PROBLEM_CANNOT_ISOLATE, "cannot-isolate", DIRECTOR, WARNING, \
+	  "jobs are queued, because they need isolation and no worker for them can provide it", \
+	  "fix the cause and restart that worker; or if its users trust each other, set " \
+	  "job_isolation = no there; or if the login is its user's own: witan user link LOGIN ACCOUNT", \
+	  .after_s = 10) \
 	X(PROBLEM_OVERDUE, "overdue", DIRECTOR, WARNING, \
 	  "a connection, reboot or key rotation makes no progress", \
 	  "see the log of the node that it waits for, and run `witan doctor` there", .after_s = 45) \
@@ -208,6 +217,9 @@
 	X(PROBLEM_STATE_FULL, "state-full", DIRECTOR, ERROR, \
 	  "the cluster is near its limit of jobs or of state, where it refuses submissions", \
 	  "let the queue drain, or cancel jobs") \
+	X(PROBLEM_ALWAYS_DOWN, "always-down", DIRECTOR, ERROR, "a job with `always` is not running", \
+	  "see `witan why` and `witan logs` for that job; cancel it if it is no longer wanted", \
+	  .after_s = 2) \
 	X(PROBLEM_CALENDAR_FAILED, "calendar-failed", DIRECTOR, WARNING, "its latest run failed", \
 	  "correct the cause, then: witan calendar run NAME") \
 	X(PROBLEM_CALENDAR_BLOCKED, "calendar-blocked", DIRECTOR, WARNING, \

@@ -81,6 +81,13 @@ void results_reader_encode_block(const struct results_reader *reader, uint64_t o
 
 /* --- Responses --- */
 
+static void ask_copy_node(struct result_source *source)
+{
+	if (!id_equal(source->worker, source->copy_node))
+		source->worker_name[0] = '\0';
+	source->worker = source->copy_node;
+}
+
 static enum err handle_damage(struct results_reader *reader)
 {
 	buffer_clear(&reader->held);
@@ -88,7 +95,7 @@ static enum err handle_damage(struct results_reader *reader)
 	if (reader->damaged_count == DAMAGED_READS_MAX)
 		return ERR_CORRUPT;
 	if (reader->damaged_count > 1 && !id_is_none(reader->source.copy_node))
-		reader->source.worker = reader->source.copy_node;
+		ask_copy_node(&reader->source);
 	return OK;
 }
 
@@ -99,7 +106,7 @@ bool results_reader_switch_to_copy(struct results_reader *reader)
 
 	if (id_is_none(source->copy_node) || id_equal(source->worker, source->copy_node))
 		return false;
-	source->worker = source->copy_node;
+	ask_copy_node(source);
 	buffer_clear(&reader->held);
 	return true;
 }
@@ -247,6 +254,19 @@ enum err results_reader_take(struct results_reader *reader, struct bytes respons
 
 /* --- Reports --- */
 
+struct results_text results_reader_node(const struct results_reader *reader)
+{
+	const struct result_source *source = &reader->source;
+	const char *role = id_equal(source->worker, source->copy_node) ? "scheduler" : "worker";
+	struct results_text text;
+
+	if (source->worker_name[0])
+		snprintf(text.s, sizeof(text.s), "%s %s", role, source->worker_name);
+	else
+		snprintf(text.s, sizeof(text.s), "%s %.8s", role, id_text(source->worker).s);
+	return text;
+}
+
 struct results_text results_reader_failure(const struct results_reader *reader, struct bytes why)
 {
 	const struct result_source *source = &reader->source;
@@ -278,9 +298,9 @@ struct results_text results_reader_failure(const struct results_reader *reader, 
 			id_text(source->attempt.job).s, id_text(source->worker).s);
 	else
 		snprintf(text.s, sizeof(text.s),
-			 "cannot download the files of job %.8s from worker %.8s: %.*s",
-			 id_text(source->attempt.job).s, id_text(source->worker).s, (int)why.len,
-			 why.len > 0 ? (const char *)why.data : "");
+			 "cannot download the files of job %.8s from %.80s: %.*s",
+			 id_text(source->attempt.job).s, results_reader_node(reader).s,
+			 (int)why.len, why.len > 0 ? (const char *)why.data : "");
 	return text;
 }
 

@@ -77,6 +77,11 @@ struct results_text {
 	char s[2 * RPC_ERROR_MAX];
 };
 
+/* For a failure whose cause is that the reader's node is down. */
+#define RESULTS_RETRY_ADVICE "; try again once it is back"
+
+/* For users: the node that the reader asks, such as `worker w1`. */
+struct results_text results_reader_node(const struct results_reader *reader);
 /* For users: that the archive cannot be read, and `why`. Names a damaged file. */
 struct results_text results_reader_failure(const struct results_reader *reader, struct bytes why);
 /* Pass the entries that were just taken to `losses`. */

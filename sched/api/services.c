@@ -23,4 +23,5 @@ CODEC_CHECKED(service_submit_request, check_submit_request,
 	      FIELD_STR(name),
 	      FIELD_CUSTOM(settings, string_array),
 	      FIELD_U64(not_before_us),
-	      FIELDS_IF_SET(FIELD_STR(input.session), FIELD_BOOL(input.is_withheld)));
+	      FIELDS_IF_SET(FIELD_STR(input.session), FIELD_BOOL(input.is_withheld)),
+	      FIELDS_IF_SET(FIELD_BOOL(allows_always)));

@@ -23,6 +23,7 @@ struct service_submit_request {
 	struct bytes settings;  /* encoded array of `name=value`; borrowed */
 	uint64_t not_before_us; /* wall clock; 0 keeps the job file's value */
 	struct job_stdin input;
+	bool allows_always; /* the client will neither wait for the job's end nor cancel it */
 };
 
 MUST_USE enum err service_submit_request_encode(const struct service_submit_request *request,

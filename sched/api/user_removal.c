@@ -25,8 +25,10 @@ static const struct {
 	[REMOVAL_ENTRY_PAUSED] = {"calendar_entry", "paused", "Paused calendar entry", "", NULL},
 	[REMOVAL_TOKEN_HANDED_OVER] = {"token", "handed_over", "Handed over token",
 				       ". The user may have a copy. To end it", "token revoke"},
-	[REMOVAL_ENTRY_HANDED_OVER] = {"calendar_entry", "handed_over",
-				       "Handed over calendar entry", "", NULL},
+	[REMOVAL_ENTRY_HANDED_OVER] =
+		{"calendar_entry", "handed_over", "Handed over calendar entry",
+		 ". Its command now runs with the new owner's access. To pause it",
+		 "calendar pause"},
 	[REMOVAL_INVITE_KEPT] = {"invite", "remains", "Invite",
 				 " is still valid, and the user may have a copy. To end it",
 				 "invite revoke"},
@@ -113,6 +115,16 @@ bool removal_item_next(struct bytes *items, struct removal_item *out)
 	items->data += ITEM_HEADER_SIZE + len;
 	items->len -= ITEM_HEADER_SIZE + len;
 	return true;
+}
+
+uint32_t removal_count_unfinished(struct bytes items)
+{
+	uint32_t count = 0;
+
+	for (struct removal_item item; removal_item_next(&items, &item);)
+		count += item.finding == REMOVAL_ENTRY_UNFINISHED ||
+			 item.finding == REMOVAL_INVITE_UNFINISHED;
+	return count;
 }
 
 struct removal_text removal_item_text(const struct removal_item *item)

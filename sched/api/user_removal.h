@@ -38,6 +38,13 @@ struct user_removal {
 	struct bytes items;
 };
 
+/* The error for a removal with unfinished items, where they cannot be listed. */
+#define USER_REMOVAL_UNFINISHED                                                                    \
+	"the user is removed, but some of their calendar entries or invites are unchanged, "       \
+	"because "                                                                                 \
+	"one removal cannot change so much; pause or revoke those that `witan audit` calls "       \
+	"unfinished"
+
 MUST_USE enum err user_removal_encode(const struct user_removal *removal, struct buffer *out);
 /* `out` borrows from `body`. */
 MUST_USE enum err user_removal_decode(struct bytes body, struct user_removal *out);
@@ -46,6 +53,8 @@ MUST_USE enum err removal_item_append(struct buffer *items, enum removal_finding
 				      const char *name);
 /* Take the first of `items`. Returns false at the end, or if it is malformed. */
 bool removal_item_next(struct bytes *items, struct removal_item *out);
+/* A removal that has any such item has failed. */
+uint32_t removal_count_unfinished(struct bytes items);
 
 struct removal_text {
 	const char *kind;

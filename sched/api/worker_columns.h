@@ -80,6 +80,7 @@ enum { PART_CANDIDATE = 1, PART_QUEUE_DEPTH = 2, PART_SAMPLE = 4 };
 	  API("fits", "It meets the requirements, available or not", .required = true, \
 	      .parts = PART_CANDIDATE)) \
 	X(CANDIDATE_TAKES_ADMIN_EXEC, BOOL, "TAKES ADMIN EXEC", IN_DETAIL(IN_CLIENT), NO_API) \
+	X(CANDIDATE_CANNOT_ISOLATE, BOOL, "CANNOT ISOLATE", IN_DETAIL(IN_CLIENT), NO_API) \
 	X(CANDIDATE_HAS_LEFT, BOOL, "LEFT", IN_DETAIL(IN_WIDE), NO_API) \
 	X(CANDIDATE_SLOTS_USED, NUMBER, "SLOTS USED", IN_DETAIL(IN_JSON), \
 	  API("slots_used", "Slots in use", .required = true, .parts = PART_CANDIDATE)) \

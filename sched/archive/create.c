@@ -18,6 +18,7 @@
 #include "sched/archive/ignore.h"
 #include "sched/archive/left_out.h"
 #include "sched/archive/link_target.h"
+#include "sched/archive/named_keys.h"
 #include "sched/archive/results_writer.h"
 #include "sched/archive/tar_writer.h"
 #include "sched/archive/upload_check.h"
@@ -53,7 +54,7 @@ struct creator {
 	upload_visitor *visitor;
 	void *context;
 	struct ignore_rules ignored;
-	struct id_map named; /* digest_name() of the names of an upload's paths */
+	struct id_map named; /* digest_plain_name() of the names of an upload's paths */
 };
 
 /* Returns whether to continue. A mere listing reports nothing. */
@@ -83,9 +84,8 @@ static bool leaves_out_credential(const struct creator *c, const FTSENT *file, c
 	if (!c->out.leaves_out_credentials || file->fts_level == 0 ||
 	    (file->fts_info != FTS_F && file->fts_info != FTS_D))
 		return false;
-	const bool is_named =
-		c->named.count > 0 &&
-		id_map_find(&c->named, digest_name(name, strlen(name))) != ID_MAP_NONE;
+	const bool is_named = c->named.count > 0 &&
+			      id_map_find(&c->named, digest_plain_name(name)) != ID_MAP_NONE;
 
 	if (!credential_path_matches(path, file->fts_statp->st_mode))
 		return is_named && credential_file_matches(path);
@@ -398,12 +398,9 @@ static bool load_parent_rules(struct creator *c, const char *path)
 static void add_named(struct creator *c, const char *path)
 {
 	const char *name = skip_dot_slash(path + hidden_prefix_len(path));
-	size_t len = strlen(name);
 
-	while (len > 0 && name[len - 1] == '/')
-		len--;
-	if (len > 0)
-		(void)!id_map_add(&c->named, digest_name(name, len), 0);
+	if (name[0])
+		(void)!id_map_add(&c->named, digest_plain_name(name), 0);
 }
 
 static bool add_upload(struct creator *c, char *const *paths)
@@ -416,6 +413,7 @@ static bool add_upload(struct creator *c, char *const *paths)
 	for (size_t i = 0; paths[i] && paths[1]; i++)
 		add_named(c, paths[i]);
 	for (; ok && *paths; paths++) {
+		named_keys_check(*paths);
 		ok = load_parent_rules(c, *paths) && add_tree(c, *paths);
 		ignore_rules_drop(&c->ignored, PARENT_LEVEL);
 	}
@@ -446,8 +444,10 @@ bool create_upload(int fd, char *const *paths)
 	creator_init(&c, (struct tar_writer){.write = write_stream, .context = stream});
 	const bool ok = creator_finish(&c, add_upload(&c, paths));
 
-	if (ok)
+	if (ok) {
 		left_out_report();
+		named_keys_report();
+	}
 	return fclose(stream) == 0 ? ok : ok && report_write_error();
 }
 

@@ -25,6 +25,26 @@ struct id digest_name(const char *name, size_t len)
 	return digest;
 }
 
+struct id digest_plain_name(const char *name)
+{
+	const uint8_t is_absolute = name[0] == '/';
+	crypto_generichash_state hash;
+	struct id digest;
+
+	crypto_generichash_init(&hash, NULL, 0, sizeof(digest.b));
+	crypto_generichash_update(&hash, &is_absolute, sizeof(is_absolute));
+	for (struct bytes rest = bytes_str(name); rest.len > 0;) {
+		const struct bytes part = bytes_split(rest, '/', &rest);
+
+		if (part.len == 0 || bytes_equal(part, BYTES(".")))
+			continue;
+		crypto_generichash_update(&hash, part.data, part.len);
+		crypto_generichash_update(&hash, (const uint8_t *)"/", 1);
+	}
+	crypto_generichash_final(&hash, digest.b, sizeof(digest.b));
+	return digest;
+}
+
 static struct id digest_content(int fd)
 {
 	crypto_generichash_state hash;

@@ -63,11 +63,12 @@ struct foreign_tar {
 	char error[512]; /* empty if there is none */
 };
 
-/* `why` may be NULL. An error of gzip replaces it, because that is the cause. Returns false. */
+/* `why` may be NULL. An error of gzip replaces it, because that is the cause. Damaged gzip data can
+ * decompress to garbage long before its checksum, so this reads on to that. Returns false. */
 static bool fail(struct foreign_tar *t, const char *why)
 {
 	for (uint32_t i = t->layer_count; i > 0; i--)
-		if (gzip_reader_error(t->layers[i - 1]))
+		if (!gzip_reader_finish(t->layers[i - 1], true))
 			why = gzip_reader_error(t->layers[i - 1]);
 	snprintf(t->error, sizeof(t->error), "%s", why && why[0] ? why : TAR_DAMAGED);
 	return false;

@@ -16,16 +16,27 @@ static uint32_t count;
 static struct id digest;
 static char shown[PATH_MAX];
 
+/* Returns false if the key was there. */
+static bool mark_seen(struct id key)
+{
+	if (seen.count == 0)
+		id_map_init(&seen, FILE_NAMES_MAX);
+	return id_map_add(&seen, key, 0) == OK;
+}
+
+void left_out_exempt(const char *path)
+{
+	mark_seen(digest_plain_name(path));
+}
+
 void left_out_add(const char *path)
 {
+	const struct id key = digest_plain_name(path);
+
+	if (!mark_seen(key))
+		return;
 	while (text_has_prefix(path, "./"))
 		path += strlen("./");
-	const struct id key = digest_name(path, strlen(path));
-
-	if (count == 0)
-		id_map_init(&seen, FILE_NAMES_MAX);
-	if (id_map_add(&seen, key, 0) != OK)
-		return;
 	for (size_t i = 0; i < sizeof(key.b); i++)
 		digest.b[i] ^= key.b[i];
 	if (count++ < SHOWN_MAX)

@@ -12,6 +12,7 @@
  *     witan-files fingerprint DIRECTORY TABLE PATH...
  *                                              hash their sizes and times (fingerprint.h)
  *     witan-files pack DIRECTORY PATH...       write an archive to stdout
+ *     witan-files pack-upload ...              the same; releases that pack credentials lack this name
  *     witan-files unpack DIRECTORY PATTERNS [START END SUBMITTED]
  *                                              read one from stdin
  *     witan-files unpack-series .              unpack many, each into its own directory
@@ -121,7 +122,7 @@ int main(int argc, char **argv)
 		return digest(argv) ? EXIT_OK : EXIT_ERROR;
 	if (argc >= 4 && strcmp(argv[1], FINGERPRINT_VERB) == 0)
 		return enter(argv[2]) && fingerprint_rows(argv + 4, argv[3]) ? EXIT_OK : EXIT_ERROR;
-	if (argc >= 4 && strcmp(argv[1], "pack") == 0)
+	if (argc >= 4 && (strcmp(argv[1], "pack") == 0 || strcmp(argv[1], "pack-upload") == 0))
 		return enter(argv[2]) && create_upload(STDOUT_FILENO, argv + 3) ? EXIT_OK
 										: EXIT_ERROR;
 	if ((argc == 4 || argc == 7) && strcmp(argv[1], "unpack") == 0)

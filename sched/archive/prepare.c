@@ -8,6 +8,7 @@
 #include "sched/archive/create.h"
 #include "sched/archive/left_out.h"
 #include "sched/archive/manifest.h"
+#include "sched/archive/named_keys.h"
 #include "sched/archive/upload_listing.h"
 
 /* Up to this size, with a header for each entry, one archive is cheaper than several parts. */
@@ -102,6 +103,7 @@ static bool send_listed(struct upload_listing *listing, char *const *paths,
 	if (outcome == UPLOAD_STORED) {
 		upload_listing_report_special(listing);
 		left_out_report();
+		named_keys_report();
 	}
 	upload_index_fini(&index);
 	return outcome != UPLOAD_FAILED;

@@ -11,6 +11,7 @@
 #include "core/base/text.h"
 #include "sched/archive/left_out.h"
 #include "sched/archive/manifest.h"
+#include "sched/archive/named_keys.h"
 #include "sched/archive/row_listing.h"
 #include "sched/proto/files/part_selection.h"
 #include "sched/report/report.h"
@@ -284,6 +285,7 @@ static bool send_listed(const struct row_listing *listing, char *const *shared,
 		upload_index_save(&index, cache);
 		upload_listing_report_special(&listing->all);
 		left_out_report();
+		named_keys_report();
 	}
 	upload_index_fini(&index);
 	return outcome == UPLOAD_STORED;

@@ -9,8 +9,10 @@
 #include "core/base/text.h"
 #include "sched/archive/create.h"
 #include "sched/archive/digest.h"
+#include "sched/archive/left_out.h"
 #include "sched/archive/manifest.h"
 #include "sched/archive/row_list.h"
+#include "sched/os/credential_files.h"
 #include "sched/report/report.h"
 
 struct walk {
@@ -26,6 +28,14 @@ static bool is_same_entry(const struct listed_entry *a, const struct listed_entr
 	       (a->version.device == b->version.device && a->version.inode == b->version.inode);
 }
 
+/* The listing still has the keys that a shared directory will leave out. A row that names one needs an
+ * entry of its own. */
+static bool replaces_left_out(const struct listed_entry *entry, const struct listed_entry *other)
+{
+	return entry->is_named && !other->is_named && S_ISREG(other->mode) &&
+	       credential_file_matches(other->path);
+}
+
 /* Returns false if the last entry's name is taken. */
 static bool claim_name(struct walk *walk)
 {
@@ -34,16 +44,14 @@ static bool claim_name(struct walk *walk)
 	const struct id key = digest_name(entry->name, strlen(entry->name));
 	struct id_map *names =
 		walk->listing->group_count == 0 ? &walk->shared_names : &walk->own_names;
-	uint32_t other = id_map_find(&walk->shared_names, key);
+	uint32_t other = id_map_find(&walk->own_names, key);
 
 	if (other == ID_MAP_NONE)
-		other = id_map_find(&walk->own_names, key);
-	if (other == ID_MAP_NONE)
+		other = id_map_find(&walk->shared_names, key);
+	if (other == ID_MAP_NONE || replaces_left_out(entry, &all->entries[other]))
 		return id_map_add(names, key, all->count - 1) == OK;
-	if (is_same_entry(entry, &all->entries[other])) {
-		all->entries[other].is_named |= entry->is_named;
+	if (is_same_entry(entry, &all->entries[other]))
 		return false;
-	}
 	walk->has_failed = true;
 	if (S_ISLNK(all->entries[other].mode))
 		return report("cannot upload %s both as a link and as the file that it leads to; "
@@ -124,6 +132,8 @@ bool row_listing_build(struct row_listing *listing, char *const *shared,
 	id_map_init(&walk.shared_names, MANIFEST_ENTRIES_MAX);
 	id_map_init(&walk.own_names, MANIFEST_ENTRIES_MAX);
 	id_map_init(&walk.inodes, MANIFEST_ENTRIES_MAX);
+	for (char *const *path = shared; *path; path++)
+		left_out_exempt(*path);
 	bool ok = add_group(&walk, shared, options);
 
 	while (ok && row_list_next(&rows))

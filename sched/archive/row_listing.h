@@ -4,7 +4,8 @@
 #include "sched/archive/prepare.h"
 #include "sched/archive/upload_listing.h"
 
-/* Group 0 is what all rows share, and each row has the next. A row's group repeats no name of group 0. */
+/* Group 0 is what all rows share, and each row has the next. A row's group repeats no name that group 0
+ * stores. */
 struct row_listing {
 	struct upload_listing all;
 	uint32_t *group_ends; /* positions in `all` */

@@ -9,7 +9,8 @@
 
 static enum err check_invite(const struct invite_record *invite)
 {
-	if (!invite_roles_name(invite->roles) || invite->nodes.len % sizeof(struct id) != 0)
+	if (!invite_roles_name(invite->roles) || invite->nodes.len % sizeof(struct id) != 0 ||
+	    invite->schedulers.len % sizeof(struct id) != 0)
 		return ERR_MALFORMED;
 	return OK;
 }
@@ -25,7 +26,8 @@ CODEC_CHECKED(invite_record, check_invite,
 	      FIELD_STR(creator),
 	      FIELD_BIN(nodes, SIZE_MAX),
 	      FIELDS_IF_SET(FIELD_STR(labels)),
-	      FIELDS_IF_SET(FIELD_TEXT(login_users, LOGIN_USERS_MAX_LEN)));
+	      FIELDS_IF_SET(FIELD_TEXT(login_users, LOGIN_USERS_MAX_LEN)),
+	      FIELDS_IF_SET(FIELD_BIN(schedulers, INVITE_SCHEDULERS_MAX * sizeof(struct id))));
 
 struct state_key invite_record_key(const struct invite_record *invite)
 {
@@ -59,10 +61,20 @@ enum invite_status invite_record_status(const struct invite_record *invite, uint
 	return invite->uses && invite->used >= invite->uses ? INVITE_USED_UP : INVITE_USABLE;
 }
 
-bool invite_record_has_node(const struct invite_record *invite, struct id node)
+static bool has_id(struct bytes ids, struct id node)
 {
-	for (size_t at = 0; at < invite->nodes.len; at += sizeof(node.b))
-		if (memcmp(invite->nodes.data + at, node.b, sizeof(node.b)) == 0)
+	for (size_t at = 0; at < ids.len; at += sizeof(node.b))
+		if (memcmp(ids.data + at, node.b, sizeof(node.b)) == 0)
 			return true;
 	return false;
+}
+
+bool invite_record_has_node(const struct invite_record *invite, struct id node)
+{
+	return has_id(invite->nodes, node);
+}
+
+bool invite_record_has_scheduler(const struct invite_record *invite, struct id node)
+{
+	return has_id(invite->schedulers, node);
 }

@@ -1,7 +1,7 @@
 /* The replicated record of an invite (core/proto/invite.h). It holds only a hash of the secret.
  *
  *     invite/ID   [hash, roles, uses, used, created_us, expires_us, revoked, creator, nodes,
- *                labels, login_users] */
+ *                labels, login_users, schedulers] */
 #pragma once
 
 #include "core/proto/invite.h"
@@ -20,6 +20,8 @@ struct invite_record {
 	struct bytes nodes; /* the ids of nodes that have used it, oldest first; borrowed */
 	char labels[CERTIFIED_LABELS_MAX_LEN + 1]; /* certified for those nodes */
 	struct bytes login_users; /* likewise (sched/auth/login_users.h); borrowed */
+	/* With INVITE_ANY_ROLE: the ids of the nodes that have got a scheduler's keys; borrowed. */
+	struct bytes schedulers;
 };
 
 enum invite_status { INVITE_USABLE, INVITE_REVOKED, INVITE_EXPIRED, INVITE_USED_UP };
@@ -39,3 +41,4 @@ bool invite_cursor_next(const struct kv *map, struct invite_cursor *cursor);
 
 enum invite_status invite_record_status(const struct invite_record *invite, uint64_t wall_us);
 bool invite_record_has_node(const struct invite_record *invite, struct id node);
+bool invite_record_has_scheduler(const struct invite_record *invite, struct id node);

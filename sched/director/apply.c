@@ -13,6 +13,7 @@
 #include "sched/director/control/results/result_retention.h"
 #include "sched/director/control/role/failover.h"
 #include "sched/director/control/role/schema_upgrade.h"
+#include "sched/director/control/role/stored_policy.h"
 #include "sched/director/control/role/wall_clock.h"
 #include "sched/director/control/services/calendar_records.h"
 #include "sched/director/control/txn.h"
@@ -161,10 +162,15 @@ void apply_batch(struct director *d, const struct notification *notification)
 			break;
 		case STATE_IDENTITY:
 			limit_records_apply_identity(d, name);
+			/* A link may make a job that of a worker's own user. */
+			fair_queue_reconsider(&d->jobs.fair_queue);
 			break;
 		case STATE_SCHEMA_VERSION:
 			apply_schema_version(d, deleted ? SCHEMA_INITIAL
 							: schema_version_decode(value));
+			break;
+		case STATE_POLICY:
+			stored_policy_refresh(d);
 			break;
 		case STATE_ROLE:
 		case STATE_HELD:
@@ -202,6 +208,7 @@ void apply_batch(struct director *d, const struct notification *notification)
 		case STATE_GRACE:
 		case STATE_SERVED:
 		case STATE_RUNNING_TIME:
+		case STATE_FENCE:
 		case STATE_EVENT:
 		case STATE_EVENT_HEAD:
 		case STATE_CALENDAR_FAILED:

@@ -24,6 +24,7 @@
 #include "sched/director/control/role/read_fence.h"
 #include "sched/director/control/role/stamp_rewind.h"
 #include "sched/director/control/role/standbys.h"
+#include "sched/director/control/role/stored_policy.h"
 #include "sched/director/control/role/wall_clock.h"
 #include "sched/director/control/services/calendar_failures.h"
 #include "sched/director/control/services/calendar_runner.h"
@@ -246,6 +247,13 @@ bool director_prepare_outage(struct director *d, uint64_t now_us, uint64_t wall_
 	return lease_extension_announce_outage(d);
 }
 
+void director_reload_policy(struct director *d, uint64_t now_us, uint64_t wall_us,
+			    struct outbox *outbox)
+{
+	begin_call(d, now_us, wall_us, outbox);
+	stored_policy_refresh(d);
+}
+
 void director_turn(struct director *d, uint64_t now_us, uint64_t wall_us, struct outbox *outbox)
 {
 	begin_call(d, now_us, wall_us, outbox);
@@ -288,6 +296,11 @@ struct director_worker_counts director_count_workers(const struct director *d)
 			counts.slots += worker->slots;
 	}
 	return counts;
+}
+
+const struct worker_table *director_workers(const struct director *d)
+{
+	return &d->workers;
 }
 
 const struct worker_table *director_demand(struct director *d)

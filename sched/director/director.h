@@ -41,6 +41,7 @@
 
 struct credentials;
 struct director;
+struct policy;
 struct sole_file_search;
 
 /* Where a default is given, 0 selects it. */
@@ -56,6 +57,11 @@ struct director_config {
 	const struct credentials *credentials;
 	const uint8_t *new_ca_secret; /* 32 random bytes, in case it converts the cluster */
 	const uint8_t *salt_seed;     /* 32 more, for new keys */
+
+	/* Optional, and borrowed: this node's own values for the cluster's policy. With it, the policy
+	 * sets those members below that have a setting in core/config/policy.h. */
+	const struct policy *own_policy;
+	bool lacks_stored_policy; /* set by the director while it goes by `own_policy` alone */
 
 	uint32_t lease_ms;                /* default 60 s */
 	uint32_t restart_grace_ms;        /* lease during an agent restart; 0 for a normal one */
@@ -103,8 +109,7 @@ struct director_config {
 	uint64_t history_keep_s; /* default HISTORY_RETENTION_S */
 	uint64_t output_keep_s;  /* for results whose worker did not say; default likewise */
 
-	uint64_t hold_timeout_s; /* how long the role is held after a stop; 0 for no limit */
-	bool preferred;          /* do not yield the role to another preferred scheduler */
+	bool preferred; /* do not yield the role to another preferred scheduler */
 
 	/* The settings that workers must share, as text. Empty: no check. */
 	char compat_settings[SHARED_SETTINGS_MAX];
@@ -133,6 +138,10 @@ void director_copy_results(struct director *d, uint64_t now_us, uint64_t wall_us
  * returns true, which means that the keepers have confirmed. A turn must follow. */
 bool director_prepare_outage(struct director *d, uint64_t now_us, uint64_t wall_us,
 			     struct outbox *outbox);
+
+/* Call when `own_policy` has changed. A turn must follow. */
+void director_reload_policy(struct director *d, uint64_t now_us, uint64_t wall_us,
+			    struct outbox *outbox);
 
 /* Monotonic time at which the next turn is needed, or UINT64_MAX. */
 uint64_t director_deadline_us(const struct director *d);
@@ -169,6 +178,8 @@ struct director_worker_counts {
 /* All zero on a standby, which has no worker sessions. Visits every worker. */
 struct director_worker_counts director_count_workers(const struct director *d);
 
+/* A standby has what the store and gossip say of the workers, but no sessions. */
+const struct worker_table *director_workers(const struct director *d);
 /* Update each group's `demand`, and return the table of the groups. Also works on a standby. */
 const struct worker_table *director_demand(struct director *d);
 

@@ -14,9 +14,11 @@
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/accounting.h"
 #include "sched/director/control/jobs/admission.h"
+#include "sched/director/control/jobs/always_jobs.h"
 #include "sched/director/control/jobs/deferred_actions.h"
 #include "sched/director/control/jobs/dependencies.h"
 #include "sched/director/control/jobs/event_log.h"
+#include "sched/director/control/jobs/fences.h"
 #include "sched/director/control/jobs/job_attempts.h"
 #include "sched/director/control/jobs/job_events.h"
 #include "sched/director/control/jobs/job_numbers.h"
@@ -50,6 +52,7 @@
 #include "sched/director/control/role/schema_upgrade.h"
 #include "sched/director/control/role/stamp_rewind.h"
 #include "sched/director/control/role/standbys.h"
+#include "sched/director/control/role/stored_policy.h"
 #include "sched/director/control/role/wall_clock.h"
 #include "sched/director/control/services/calendar_runner.h"
 #include "sched/director/control/txn.h"
@@ -145,7 +148,7 @@ enum turn_condition {
  * nor a deadline has TURN_NEVER.
  *
  * Modules load, start and stop by ascending rank. Each that does has a rank of its own, and the others
- * have NO_RANK. The workers, groups and windows load first. Then txn loads the jobs, which all later
+ * have NO_RANK. The policy, workers, groups and windows load first. Then txn loads the jobs, which all later
  * ranks may read. */
 static const struct row {
 	const struct director_module *module;
@@ -179,6 +182,7 @@ static const struct row {
 	{&accounting_module, TURN_SCHEDULING, 70},
 	{&access_records_module, TURN_SCHEDULING, NO_RANK},
 	{&audited_upgrade_module, TURN_SCHEDULING, NO_RANK},
+	{&stored_policy_module, TURN_SCHEDULING, 2},
 	/* After access_records, whose staged changes it reads. */
 	{&limit_records_module, TURN_SCHEDULING, 240},
 	{&share_records_module, TURN_SCHEDULING, 280},
@@ -196,6 +200,7 @@ static const struct row {
 	{&windows_module, TURN_SCHEDULING, 50},
 	{&given_back_checks_module, TURN_SCHEDULING, NO_RANK},
 	{&gangs_module, TURN_SCHEDULING, NO_RANK},
+	{&always_jobs_module, TURN_SCHEDULING, NO_RANK},
 	/* After all that changes what can start, and where. */
 	{&assign_module, TURN_SCHEDULING, 160},
 	{&admission_module, TURN_SCHEDULING, 120},
@@ -227,6 +232,7 @@ static const struct row {
 	{&wall_clock_module, TURN_NEVER, NO_RANK},
 	{&standbys_module, TURN_NEVER, NO_RANK},
 	{&drains_module, TURN_NEVER, NO_RANK},
+	{&fences_module, TURN_NEVER, NO_RANK},
 	{&launch_tickets_module, TURN_NEVER, NO_RANK},
 	{&outage_grace_module, TURN_NEVER, NO_RANK},
 	{&scheduler_records_module, TURN_NEVER, NO_RANK},

@@ -2,6 +2,7 @@
 #include "sched/api/problem.h"
 #include "sched/director/control/access/key_rotation.h"
 #include "sched/director/control/context.h"
+#include "sched/director/control/jobs/always_problems.h"
 #include "sched/director/control/queue/queue_problems.h"
 #include "sched/director/control/results/checkpoint_problems.h"
 #include "sched/director/control/results/result_quota.h"
@@ -23,6 +24,7 @@ void director_list_problems(const struct director *d, struct problem_list *list)
 	key_rotation_list_problems(d, list);
 	window_problems_list(d, list);
 	queue_problems_list(d, list);
+	always_problems_list(d, list);
 	result_quota_list_problems(d, list); /* after the queue's */
 	checkpoint_problems_list(d, list);
 	spare_copies_list_problems(d, list);

@@ -207,6 +207,15 @@ void attempt_image_keep_mounted(struct attempt_image *job, int pid)
 	job->mount_namespace_fd = open(path, O_RDONLY | O_CLOEXEC);
 }
 
+bool attempt_image_enter_beside(struct attempt_image *job, char *const *command)
+{
+	if (!contents_prepare(&job->image.config, &job->user, &job->binds))
+		return false;
+	if (!container_join_mounts(job->mount_namespace_fd, &job->image.stack))
+		return false;
+	return container_enter_directory(start_directory(job, command)) && image_user_restrict();
+}
+
 void attempt_image_refuse_joins(const struct attempt_image *job)
 {
 	joins_refuse(&job->root);

@@ -27,7 +27,9 @@ char **attempt_image_enter(struct attempt_image *job, char **command);
 /* Call when that process has executed its program. Its exit would otherwise wait until the kernel has
  * unmounted the root, which is slow with many files. */
 void attempt_image_keep_mounted(struct attempt_image *job, int pid);
-/* Call when that process has ended. */
+/* In a later child of the supervisor: enter that container as `command` did. */
+bool attempt_image_enter_beside(struct attempt_image *job, char *const *command);
+/* Call when the command's process has ended. */
 void attempt_image_refuse_joins(const struct attempt_image *job);
 /* Free the root's space early, for results that do not fit beside it. */
 void attempt_image_empty_root(struct attempt_image *job);

@@ -3,9 +3,11 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/nsfs.h>
 #include <sched.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/mount.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
@@ -16,6 +18,7 @@
 #include "core/os/fd.h"
 #include "core/os/linux_compat.h"
 #include "sched/image/files.h"
+#include "sched/os/isolated_view.h"
 #include "sched/report/report.h"
 
 #define NETWORK_FILE_MAX (64u << 20)
@@ -50,11 +53,19 @@ static bool clone_tree(struct bind *bind)
 		(!bind->read_only ||
 		 linux_mount_setattr(bind->tree_fd, "", AT_EMPTY_PATH | AT_RECURSIVE, &read_only) ==
 			 0)) ||
-	       report_errno("mount the worker's ", bind->host);
+	       report("cannot mount the worker's %s: %s%s", bind->host, strerror(errno),
+		      isolated_view_explain(errno));
 }
 
-/* To the current directory. */
-static bool change_root(void)
+bool binds_clone(struct binds *binds)
+{
+	for (uint32_t i = 0; i < binds->count; i++)
+		if (!clone_tree(&binds->items[i]))
+			return false;
+	return true;
+}
+
+bool container_change_root(void)
 {
 	return (syscall(SYS_pivot_root, ".", ".") == 0 && umount2(".", MNT_DETACH) == 0 &&
 		chdir("/") == 0) ||
@@ -103,6 +114,14 @@ static bool attach_tree(const struct bind *bind)
 	return true;
 }
 
+bool binds_attach(const struct binds *binds)
+{
+	for (uint32_t i = 0; i < binds->count; i++)
+		if (!attach_tree(&binds->items[i]))
+			return false;
+	return true;
+}
+
 static bool complete_root(const struct buffer contents[NETWORK_FILE_COUNT])
 {
 	if (mkdir("/tmp", 0700) == 0)
@@ -140,12 +159,8 @@ bool container_create(const struct cache *cache, const struct layer_stack *stack
 		buffer_init(&contents[i], NETWORK_FILE_MAX);
 		(void)file_read_at(AT_FDCWD, network_files[i], &contents[i]);
 	}
-	for (uint32_t i = 0; ok && i < binds->count; i++)
-		ok = clone_tree(&binds->items[i]);
-	ok = ok && enter_scratch(cache, scratch) && overlay_mount(&root) && change_root() &&
-	     complete_root(contents);
-	for (uint32_t i = 0; ok && i < binds->count; i++)
-		ok = attach_tree(&binds->items[i]);
+	ok = ok && binds_clone(binds) && enter_scratch(cache, scratch) && overlay_mount(&root) &&
+	     container_change_root() && complete_root(contents) && binds_attach(binds);
 	if (ok && stack->has_owners)
 		mount_own_terminals();
 	for (size_t i = 0; i < NETWORK_FILE_COUNT; i++)
@@ -161,6 +176,19 @@ bool container_join(int pid_fd)
 	if (isatty(STDIN_FILENO) && !ttyname(STDIN_FILENO) && unshare(CLONE_NEWNS) == 0)
 		(void)umount2("/dev/pts", MNT_DETACH);
 	return true;
+}
+
+/* Unlike a pidfd, the namespace stays usable if the command changes its user or its namespaces. */
+bool container_join_mounts(int mount_namespace_fd, const struct layer_stack *stack)
+{
+	if (!stack->has_owners) { /* only then does it have a user namespace of its own */
+		AUTO_FD user_fd = ioctl(mount_namespace_fd, NS_GET_USERNS);
+
+		if (user_fd < 0 || setns(user_fd, CLONE_NEWUSER) != 0)
+			return report_errno("enter the job's container", "");
+	}
+	return setns(mount_namespace_fd, CLONE_NEWNS) == 0 ||
+	       report_errno("enter the job's container", "");
 }
 
 bool container_enter_directory(const char *path)
@@ -181,5 +209,5 @@ bool container_check(void)
 		return report_errno("mount a tmpfs", "");
 	cache.fd = directory_open(AT_FDCWD, ".");
 	return overlay_mount(&(struct overlay){&cache, &(struct cache_key){"lower"}, 1, "."}) &&
-	       change_root();
+	       container_change_root();
 }

@@ -1,7 +1,6 @@
 /* Seccomp programs. They are a convenience, and no boundary: the kernel checks every id itself. */
 #include "sched/image/id_filter.h"
 
-#include <linux/audit.h>
 #include <linux/filter.h>
 #include <linux/seccomp.h>
 #include <stddef.h>
@@ -13,20 +12,6 @@
 #include "core/os/linux_compat.h"
 #include "sched/image/id_range.h"
 #include "sched/report/report.h"
-
-#if defined(__x86_64__)
-#define NATIVE_ABI AUDIT_ARCH_X86_64
-#elif defined(__aarch64__)
-#define NATIVE_ABI AUDIT_ARCH_AARCH64
-#elif defined(__powerpc64__)
-#define NATIVE_ABI AUDIT_ARCH_PPC64LE
-#elif defined(__riscv)
-#define NATIVE_ABI AUDIT_ARCH_RISCV64
-#elif defined(__s390x__)
-#define NATIVE_ABI AUDIT_ARCH_S390X
-#else
-#define NATIVE_ABI 0
-#endif
 
 #define LOW_WORD     (__BYTE_ORDER__ == __ORDER_BIG_ENDIAN__ ? 4 : 0)
 #define UNCHANGED_ID UINT32_MAX
@@ -40,7 +25,7 @@
 #define ALLOW                           BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW)
 #define SUCCEED                         BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ERRNO)
 #define NOTIFY                          BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_USER_NOTIF)
-#define LOAD_NATIVE_CALL                LOAD(arch, 0), SKIP_IF(BPF_JEQ, NATIVE_ABI, 1), ALLOW, LOAD(nr, 0)
+#define LOAD_NATIVE_CALL                LOAD(arch, 0), SKIP_IF(BPF_JEQ, LINUX_NATIVE_ABI, 1), ALLOW, LOAD(nr, 0)
 
 /* Four instructions. */
 #define SUCCEED_FROM(argument, id)                                                                 \

@@ -20,6 +20,7 @@ static const struct cause_rule rules[ATTEMPT_CAUSE_COUNT] = {
 	[ATTEMPT_PREEMPTED]     = {false, true,  false, false, END_CAUSE_NONE,          SLURM_PENDING,       "None"},
 	/* on_lost applies, and sched/job/shortages.h has the limit. */
 	[ATTEMPT_SHORTAGE]      = {false, true,  false, false, END_CAUSE_WORKER,        SLURM_NODE_FAIL,     "NodeDown"},
+	[ATTEMPT_CHECK_FAILED]  = {true,  false, false, true,  END_CAUSE_EXIT_CODE,     SLURM_FAILED,        "NonZeroExitCode"},
 };
 /* clang-format on */
 
@@ -41,6 +42,8 @@ enum attempt_cause cause_of_failure(enum end_reason reason, int32_t code, int32_
 		return ATTEMPT_OUT_OF_MEMORY;
 	if (reason == END_REASON_SHORTAGE)
 		return ATTEMPT_SHORTAGE;
+	if (reason == END_REASON_CHECK_FAILED)
+		return ATTEMPT_CHECK_FAILED;
 	return signal > 0 ? ATTEMPT_SIGNAL : ATTEMPT_EXIT_CODE;
 }
 

@@ -14,6 +14,7 @@
 #include "sched/job/output_verdict.h"
 #include "sched/job/parallel_steps.h"
 #include "sched/job/records/attempt_history.h"
+#include "sched/proto/exec/check_rule.h"
 #include "sched/proto/files/job_inputs.h"
 
 bool job_must_wait(const struct job *job)
@@ -311,6 +312,15 @@ void job_requeue(struct job *job, const char *reason)
 	set_reason(job, reason);
 }
 
+void job_start_again(struct job *job, uint64_t ran_us, const char *reason)
+{
+	always_count_end(job, ran_us);
+	job->rejections = 0;
+	job_requeue(job, reason);
+	if (always_delay_us(job) > 0)
+		job_transition(job, JOB_SCHEDULED);
+}
+
 void job_withdraw(struct job *job)
 {
 	must(!job->is_step_view);
@@ -323,7 +333,8 @@ void job_withdraw(struct job *job)
 
 void job_count_loss(struct job *job, uint32_t limit)
 {
-	if (job->spec.on_lost != ON_LOST_RESTART || job->attempt <= job->losses.last_attempt)
+	if (job->spec.on_lost != ON_LOST_RESTART || job->spec.always ||
+	    job->attempt <= job->losses.last_attempt)
 		return;
 	job->losses.count++;
 	job->losses.last_attempt = job->is_step_view ? job->last_attempt : job->attempt;
@@ -378,6 +389,8 @@ void job_mark_lost(struct job *job, enum job_loss loss, const char *reason, uint
 	bool workdir_lost = loss == JOB_LOSS_WORKER && !elsewhere;
 
 	must(reason[0] != '\0');
+	if (job->spec.always && stamp_us >= job->assigned_us + ALWAYS_STEADY_US)
+		job->failed_tries = 0;
 	if (job->state == JOB_CANCELLING) {
 		job_force_cancel(job, reason, stamp_us);
 	} else if (is_being_requeued(job)) {
@@ -446,6 +459,8 @@ bool job_waits_for_neighbours(const struct job *job)
 
 uint64_t job_start_delay_us(const struct job *job)
 {
+	if (job->spec.always)
+		return always_delay_us(job);
 	if (job_waits_for_neighbours(job))
 		return job_shortages_longest_delay_us(job->shortages);
 	return waits_after_shortage(job) ? job_shortages_least_delay_us(job->shortages)
@@ -519,6 +534,8 @@ static const char *limit_note(enum attempt_cause cause)
 {
 	if (cause == ATTEMPT_TIMEOUT)
 		return " (timeout)";
+	if (cause == ATTEMPT_CHECK_FAILED)
+		return " (its check kept failing)";
 	return cause == ATTEMPT_OUT_OF_MEMORY ? " (out of memory)" : "";
 }
 
@@ -615,6 +632,23 @@ bool job_advance(struct job *job, uint32_t from_step, const char *reason, uint64
 	return false;
 }
 
+static void start_again_after(struct job *job, const struct attempt_report *report)
+{
+	const uint64_t ended_us = MAX(report->ended_wall_us, report->started_wall_us);
+	const uint64_t ran_us = ended_us - report->started_wall_us;
+	/* A check needs about this long to end an attempt that has never worked. */
+	const uint64_t unhealthy_us = report->end_reason == END_REASON_CHECK_FAILED
+					      ? CHECK_STARTUP_MS * UINT64_C(2000)
+					      : 0;
+	char reason[JOB_REASON_MAX];
+	const int len =
+		snprintf(reason, sizeof(reason), "attempt %u ended with code %d%s%s", job->attempt,
+			 report->code, report->reason[0] ? ": " : "", report->reason);
+
+	job_start_again(job, ran_us - MIN(ran_us, unhealthy_us),
+			(size_t)len < sizeof(reason) ? reason : report->reason);
+}
+
 /* Everything but the step's result. Only a job that is no view needs `scratch`. */
 static bool apply_report(struct job *job, const struct attempt_report *report, uint64_t stamp_us,
 			 struct buffer *scratch)
@@ -643,6 +677,10 @@ static bool apply_report(struct job *job, const struct attempt_report *report, u
 		    job->step + job->failed_tries == 0)
 			job_reset_steps(job, scratch);
 		job_finish_requeue(job);
+		return false;
+	}
+	if (job->spec.always) {
+		start_again_after(job, report);
 		return false;
 	}
 	if (report->code != 0 || report->signal != 0)

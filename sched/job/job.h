@@ -20,6 +20,7 @@
 #include "core/base/bytes.h"
 #include "core/base/id.h"
 #include "core/base/limits.h"
+#include "sched/job/always.h"
 #include "sched/job/arrays/array.h"
 #include "sched/job/checkpoint.h"
 #include "sched/job/job_state.h"
@@ -107,6 +108,7 @@ struct job {
 	struct job_results results;
 	struct job_checkpoint checkpoint;
 	struct job_writes writes;
+	struct job_always always;
 
 	/* Result of the latest attempt. */
 	int32_t exit_code;
@@ -196,6 +198,9 @@ void job_skip_attempts(struct job *job, uint32_t number);
 void job_assign(struct job *job, struct id worker, uint64_t worker_boot, uint64_t stamp_us);
 /* Undo an assignment whose attempt never started. */
 void job_requeue(struct job *job, const char *reason);
+/* For a job with `always`, whose attempt has ended after `ran_us`. If it becomes scheduled, the caller
+ * must set `due_us` from job_start_delay_us(). */
+void job_start_again(struct job *job, uint64_t ran_us, const char *reason);
 /* Undo job_assign(), including its attempt number. No worker may have been told of the attempt. */
 void job_withdraw(struct job *job);
 enum job_loss {

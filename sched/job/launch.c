@@ -133,7 +133,8 @@ struct supervision launch_supervision(const struct job *job, uint32_t number,
 				      struct output_path paths[2])
 {
 	const struct job_spec *spec = &job->spec;
-	struct supervision supervision = {.warn_signal = spec->warn_signal};
+	struct supervision supervision = {.warn_signal = spec->warn_signal,
+					  .check = bytes_str(spec->check)};
 
 	if (expand(spec->stdout_path, job, number, &paths[0]))
 		supervision.stdout_path = bytes_str(paths[0].s);

@@ -32,7 +32,7 @@ void launch_add(struct launch_variables *variables, const char *format, ...)
 struct bytes launch_environment(const struct job *job, struct launch_variables *added,
 				struct buffer *scratch);
 
-/* The result borrows from `paths`. */
+/* The result borrows from `job` and `paths`. */
 struct supervision launch_supervision(const struct job *job, uint32_t number,
 				      struct output_path paths[2]);
 /* Returns NULL, or why the spec's output files or warning are invalid. */

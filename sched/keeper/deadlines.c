@@ -2,22 +2,40 @@
 #include "core/base/minmax.h"
 #include "sched/keeper/internal.h"
 #include "sched/proto/end_reason.h"
+#include "sched/proto/messages/attempt_lease.h"
 
 #define TIMEOUT_MAX_MS (UINT64_MAX / 2000) /* longer timeouts could overflow and are ignored */
 
-static uint64_t lease_expiry_us(const struct keeper *k, const struct slot *slot)
+static struct attempt_lease lease_without_terms(const struct keeper *k, struct own_lease own)
 {
-	return max_u64(k->lease_expires_us, max_u64(slot->grace_until_us, slot->extended_until_us));
+	return (struct attempt_lease){.own = own,
+				      .renewed_us = k->renewed_us,
+				      .worker_expires_us = k->lease_expires_us,
+				      .worker_lease_ms = k->lease_ms};
 }
 
-/* When to send SIGTERM so that the grace period ends as the lease expires. It is never sent more
- * than half a lease early. */
+static struct attempt_lease lease_of(const struct keeper *k, const struct slot *slot)
+{
+	struct attempt_lease lease = lease_without_terms(k, slot->own_lease);
+
+	lease.grace_until_us = slot->grace_until_us;
+	lease.extended_until_us = slot->extended_until_us;
+	return lease;
+}
+
+uint64_t keeper_start_deadline_us(const struct keeper *k, struct own_lease lease)
+{
+	return attempt_lease_start_deadline_us(lease_without_terms(k, lease));
+}
+
+static uint64_t lease_expiry_us(const struct keeper *k, const struct slot *slot)
+{
+	return attempt_lease_expiry_us(lease_of(k, slot));
+}
+
 uint64_t slot_lease_sigterm_us(const struct keeper *k, const struct slot *slot)
 {
-	uint64_t half_lease_us = (uint64_t)k->lease_ms * 1000 / 2;
-	uint64_t lead_us = min_u64((uint64_t)slot->kill_after_ms * 1000, half_lease_us);
-
-	return lease_expiry_us(k, slot) > lead_us ? lease_expiry_us(k, slot) - lead_us : 0;
+	return attempt_lease_sigterm_us(lease_of(k, slot), slot->kill_after_ms);
 }
 
 uint64_t slot_deadline_us(const struct keeper *k, const struct slot *slot)
@@ -41,6 +59,17 @@ uint64_t slot_deadline_us(const struct keeper *k, const struct slot *slot)
 void slot_watch_deadline(struct keeper *k, const struct slot *slot)
 {
 	k->next_enforce_us = min_u64(k->next_enforce_us, slot_deadline_us(k, slot));
+}
+
+void keeper_stop_unhealthy(struct keeper *k, int32_t pid, uint64_t now_us, struct outbox *outbox)
+{
+	struct slot *slot = slot_find_process(k, pid);
+
+	if (slot == NULL || slot->state != SLOT_RUNNING)
+		return;
+	slot_terminate(k, slot, END_REASON_CHECK_FAILED, NULL, now_us + slot_grace_period_us(slot),
+		       outbox);
+	slot_watch_deadline(k, slot);
 }
 
 uint64_t slot_run_deadline_us(const struct slot *slot, uint64_t timeout_ms)
@@ -118,6 +147,7 @@ void keeper_apply_terms(struct keeper *k, const struct lease_terms *terms, uint6
 		slot->grace_until_us =
 			max_u64(slot->grace_until_us, from_us + grace.grace_ms * UINT64_C(1000));
 		if (terms->extension_ms > 0)
-			slot->extended_until_us = from_us + terms->extension_ms * UINT64_C(1000);
+			slot->extended_until_us =
+				from_us + attempt_lease_extension_us(slot->own_lease, terms);
 	}
 }

@@ -48,8 +48,8 @@ void keeper_pass_parts(struct keeper *k, const struct event *event, keeper_part_
 
 		if (count == 0 || slot->upload != UPLOAD_ARRIVING || slot->state != SLOT_RUNNING)
 			continue;
-		const bool has_lease =
-			!slot_needs_lease(slot) || event->now_us < k->lease_expires_us;
+		const bool has_lease = !slot_needs_lease(slot) ||
+				       event->now_us < keeper_start_deadline_us(k, slot->own_lease);
 
 		slot->arrived_parts = 0;
 		if (!has_lease || !pass(context, slot->pid, count))

@@ -39,6 +39,7 @@ struct slot {
 	enum upload_state upload;
 	uint32_t arrived_parts; /* 0 once they have been passed */
 	enum on_lost on_lost;
+	struct own_lease own_lease;
 	int32_t pid;
 	uint32_t kill_after_ms, min_grace_ms;
 	uint64_t started_us;
@@ -73,9 +74,11 @@ struct keeper {
 	bool sends_status;
 	struct self_test self_test;
 	struct self_test isolation_test;
+	struct self_test guard_test;
 	struct self_test launcher_test;
 	uint64_t lease_expires_us; /* 0: no lease yet */
 	uint32_t lease_ms;
+	uint64_t renewed_us; /* when the last granted lease was requested; 0: no lease yet */
 	/* No slot_deadline_us() is earlier. Whatever can advance a deadline must lower this. */
 	uint64_t next_enforce_us;
 	int32_t held_pid; /* the attempt that `hold` has just arrived for; 0: none */
@@ -127,6 +130,8 @@ void slot_request_kill(struct keeper *k, struct slot *slot, bool force, enum end
 		       const char *text, uint64_t now_us, struct outbox *outbox);
 
 /* --- deadlines.c --- */
+/* Until when an attempt with this lease may start. */
+uint64_t keeper_start_deadline_us(const struct keeper *k, struct own_lease lease);
 uint64_t slot_lease_sigterm_us(const struct keeper *k, const struct slot *slot);
 /* When the slot's next signal is due, or UINT64_MAX. */
 uint64_t slot_deadline_us(const struct keeper *k, const struct slot *slot);

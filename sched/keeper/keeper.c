@@ -55,6 +55,11 @@ void keeper_set_launcher_status(struct keeper *k, uint32_t capabilities,
 	k->launcher_test = *test;
 }
 
+void keeper_set_guard_test(struct keeper *k, const struct self_test *test)
+{
+	k->guard_test = *test;
+}
+
 bool keeper_agent_wants_status(const struct keeper *k)
 {
 	return k->agent_wants_status;
@@ -169,6 +174,7 @@ static void handle_lease(struct keeper *k, const struct keeper_message *message,
 		k->lease_expires_us = message->lease.expires_us;
 		k->lease_ms = message->lease.lease_ms;
 	}
+	k->renewed_us = max_u64(k->renewed_us, message->lease.terms_from_us);
 	k->next_enforce_us = 0;
 	keeper_apply_terms(k, &message->lease.terms, message->lease.terms_from_us);
 	if (message->lease.terms.extension_serial != 0)

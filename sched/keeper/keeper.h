@@ -66,6 +66,9 @@ void keeper_report_command_end(struct keeper *k, int32_t pid, struct outbox *out
  * it back. */
 bool keeper_let_save(struct keeper *k, int32_t pid);
 
+/* The attempt's check keeps failing. Stops it as a timeout would, unless it is being stopped already. */
+void keeper_stop_unhealthy(struct keeper *k, int32_t pid, uint64_t now_us, struct outbox *outbox);
+
 /* Kill an attempt that the driver has found to harm the others. Call it after a step.
  * Returns false if it is the only attempt and is being stopped: it may be saving its checkpoint. */
 bool keeper_evict(struct keeper *k, int32_t pid, enum end_reason reason, const char *text,
@@ -95,6 +98,9 @@ void keeper_pass_parts(struct keeper *k, const struct event *event, keeper_part_
 /* Set what later inventories say about witan-launcher. */
 void keeper_set_launcher_status(struct keeper *k, uint32_t capabilities,
 				const struct self_test *test);
+/* Whether it can keep isolated jobs, and the launcher's, from the node's credentials
+ * (credential_guard.h). If it has failed, they are refused. */
+void keeper_set_guard_test(struct keeper *k, const struct self_test *test);
 
 /* The number of attempts that have not ended, and the total including unacknowledged results. */
 uint32_t keeper_running_count(const struct keeper *k);

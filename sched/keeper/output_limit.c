@@ -17,6 +17,12 @@ void output_limit_init(struct output_limit *limit, uint64_t max_output, uint64_t
 				       .first_reader_until_us = now_us + OUTPUT_FIRST_READER_US};
 }
 
+void output_limit_make_log(struct output_limit *limit)
+{
+	for (uint32_t i = 0; i < STREAM_COUNT; i++)
+		limit->streams[i].is_log = true;
+}
+
 /* --- Readers --- */
 
 /* The reader's own entry, or else one that has lapsed, or NULL. */
@@ -57,6 +63,8 @@ void output_limit_hold(struct output_limit *limit, const struct output_hold *hol
 /* The first byte of the stream that a reader still needs, or UINT64_MAX. */
 static uint64_t held_from(const struct output_limit *limit, uint32_t stream, uint64_t now_us)
 {
+	if (limit->streams[stream].is_log)
+		return UINT64_MAX;
 	uint64_t position = now_us < limit->first_reader_until_us ? 0 : UINT64_MAX;
 
 	for (uint32_t i = 0; i < OUTPUT_ATTEMPT_HOLDS_MAX; i++)
@@ -72,19 +80,25 @@ static uint64_t stored_bytes(const struct limited_stream *s)
 	return s->size - (s->gap.to - s->gap.from);
 }
 
-/* The stream's gap, or if it has none, an empty one after half of `kept`. */
+static uint64_t tail_share(const struct limited_stream *s, uint64_t kept)
+{
+	return s->is_log ? kept : kept / 2;
+}
+
+/* The stream's gap, or if it has none, an empty one after the head's share of `kept`. */
 static struct output_gap gap_or_start(const struct limited_stream *s, uint64_t kept)
 {
-	const uint64_t head = (kept / 2 + HOLE_ALIGNMENT - 1) / HOLE_ALIGNMENT * HOLE_ALIGNMENT;
+	const uint64_t share = s->is_log ? 0 : kept / 2;
+	const uint64_t head = (share + HOLE_ALIGNMENT - 1) / HOLE_ALIGNMENT * HOLE_ALIGNMENT;
 
 	return s->gap.to > 0 ? s->gap : (struct output_gap){head, head};
 }
 
-/* Extend the gap until the tail has half of `kept`, but not beyond `end`. The job's record needs the
+/* Extend the gap until the tail has its share of `kept`, but not beyond `end`. The job's record needs the
  * last OUTPUT_TAIL_MAX bytes. */
 static struct output_gap extend_gap(const struct limited_stream *s, uint64_t kept, uint64_t end)
 {
-	const uint64_t tail = min_u64(s->size, max_u64(kept / 2, OUTPUT_TAIL_MAX));
+	const uint64_t tail = min_u64(s->size, max_u64(tail_share(s, kept), OUTPUT_TAIL_MAX));
 	const struct output_gap gap = gap_or_start(s, kept);
 	const uint64_t to = min_u64(s->size - tail, end) / HOLE_ALIGNMENT * HOLE_ALIGNMENT;
 
@@ -119,7 +133,7 @@ uint64_t output_limit_allowed_size(const struct output_limit *limit, uint32_t st
 
 	if (s->window == 0)
 		return UINT64_MAX;
-	return gap_or_start(s, s->window).to + s->window / 2 + s->window / SLACK_DIVISOR;
+	return gap_or_start(s, s->window).to + tail_share(s, s->window) + s->window / SLACK_DIVISOR;
 }
 
 /* --- All running attempts --- */

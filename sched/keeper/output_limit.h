@@ -5,7 +5,9 @@
  * - It exceeds the job's own max_output.
  * - The output of all running attempts has exceeded spool_max or the room on the disk, and it was above
  *   an equal share. It then gets a window for the rest of its run. Only bytes that every holding reader has
- *   got are dropped from a window. If that is not enough, the writer waits. */
+ *   got are dropped from a window. If that is not enough, the writer waits.
+ *
+ * A log, which is the output of a job with `always`, keeps no head, and no reader holds it. */
 #pragma once
 
 #include "sched/proto/exec/output_hold.h"
@@ -22,6 +24,7 @@ struct limited_stream {
 	uint64_t size; /* set by the caller, as is the gap once it has been made */
 	struct output_gap gap;
 	uint64_t window; /* 0: none */
+	bool is_log;
 };
 
 struct reader_position {
@@ -38,6 +41,7 @@ struct output_limit {
 };
 
 void output_limit_init(struct output_limit *limit, uint64_t max_output, uint64_t now_us);
+void output_limit_make_log(struct output_limit *limit);
 void output_limit_hold(struct output_limit *limit, const struct output_hold *hold, uint64_t now_us);
 /* The gap that the stream should have now. It only ever grows at its end. */
 struct output_gap output_limit_next_gap(const struct output_limit *limit, uint32_t stream,

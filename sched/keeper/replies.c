@@ -39,6 +39,7 @@ void keeper_send_pid(struct keeper *k, enum keeper_message_type type, const stru
 				    .started_wall_us = slot->result.started_wall_us,
 				    .command_ended = slot->command_ended,
 				    .is_stuck = slot->is_stuck,
+				    .own_lease = slot->own_lease,
 				    .lease_stop_us = type == KEEPER_RUNNING ? lease_stop_us : 0}},
 		outbox);
 }
@@ -53,6 +54,40 @@ void keeper_send_refused(struct keeper *k, struct attempt attempt, enum end_reas
 		    outbox);
 }
 
+/* A failed guard fails each kind of job that needs it, unless that has failed already. */
+static void add_guard_failure(const struct self_test *guard_test, struct keeper_message *message)
+{
+	if (message->list_end.isolation_test.result != SELF_TEST_FAILED)
+		message->list_end.isolation_test =
+			self_test_of(SELF_TEST_FAILED, SELF_TEST_NO_ISOLATION, guard_test->detail);
+	if (message->list_end.capabilities & EXEC_CAP_ACCOUNTS) {
+		message->list_end.capabilities &= ~(uint32_t)EXEC_CAP_ACCOUNTS;
+		message->list_end.launcher_test = *guard_test;
+	}
+}
+
+static void send_list_end(struct keeper *k, struct outbox *outbox)
+{
+	struct keeper_message message = {.type = KEEPER_LIST_END,
+					 .list_end = {.version = KEEPER_VERSION,
+						      .release = WITAN_VERSION,
+						      .started_us = k->started_us,
+						      .lease_expires_us = k->lease_expires_us,
+						      .count = keeper_attempt_count(k),
+						      .pid = k->pid,
+						      .starts_early = true,
+						      .holds_output = true,
+						      .sends_status = k->sends_status,
+						      .capabilities = k->capabilities,
+						      .self_test = k->self_test,
+						      .launcher_test = k->launcher_test,
+						      .isolation_test = k->isolation_test}};
+
+	if (k->guard_test.result == SELF_TEST_FAILED)
+		add_guard_failure(&k->guard_test, &message);
+	keeper_send(k, &message, outbox);
+}
+
 void keeper_send_inventory(struct keeper *k, struct outbox *outbox)
 {
 	k->list_requested = false;
@@ -64,22 +99,7 @@ void keeper_send_inventory(struct keeper *k, struct outbox *outbox)
 		else if (slot->state != SLOT_FREE)
 			keeper_send_pid(k, KEEPER_RUNNING, slot, outbox);
 	}
-	keeper_send(k,
-		    &(struct keeper_message){.type = KEEPER_LIST_END,
-					     .list_end = {.version = KEEPER_VERSION,
-							  .release = WITAN_VERSION,
-							  .started_us = k->started_us,
-							  .lease_expires_us = k->lease_expires_us,
-							  .count = keeper_attempt_count(k),
-							  .pid = k->pid,
-							  .starts_early = true,
-							  .holds_output = true,
-							  .sends_status = k->sends_status,
-							  .capabilities = k->capabilities,
-							  .self_test = k->self_test,
-							  .launcher_test = k->launcher_test,
-							  .isolation_test = k->isolation_test}},
-		    outbox);
+	send_list_end(k, outbox);
 }
 
 void slot_set_gaps(struct slot *slot, const struct event *event)

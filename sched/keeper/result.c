@@ -97,6 +97,8 @@ void keeper_handle_exited(struct keeper *k, const struct event *event, struct ou
 		slot_set_reason_once(slot, END_REASON_WORKER_STOPPED, NULL);
 	if (event->exited.has_timed_out)
 		slot_set_reason_once(slot, END_REASON_TIMEOUT, NULL);
+	if (event->exited.is_unhealthy)
+		slot_set_reason_once(slot, END_REASON_CHECK_FAILED, NULL);
 	slot->result.signal = WIFSIGNALED(status) ? WTERMSIG(status) : 0;
 	slot->result.code = slot->result.signal != 0 ? CODE_SIGNALLED + slot->result.signal
 						     : WEXITSTATUS(status);

@@ -54,9 +54,12 @@ static void emit_spawn(struct keeper *k, const struct slot *slot,
 		.stderr_path = message->spawn.err_path,
 		.cgroup = cgroup,
 		.max_output = message->spawn.max_output,
+		.output_is_log = message->spawn.own_lease.is_always,
 		.spool_max = message->spawn.spool_max,
 		.runs_once = slot->on_lost != ON_LOST_RESTART || message->spawn.fails_in_shortage,
-		.start_deadline_us = slot_needs_lease(slot) ? k->lease_expires_us : UINT64_MAX,
+		.start_deadline_us = slot_needs_lease(slot)
+					     ? keeper_start_deadline_us(k, slot->own_lease)
+					     : UINT64_MAX,
 		.create_workdir = message->spawn.create_workdir,
 		.require_workdir = message->spawn.require_workdir,
 		.memory = message->spawn.options.limits.memory,
@@ -89,7 +92,11 @@ static const char *request_refusal(const struct keeper *k, const struct keeper_m
 		return "the keeper is stopping";
 	if (k->self_test.result == SELF_TEST_FAILED)
 		return k->self_test.detail;
-	if (message->spawn.on_lost != ON_LOST_HOLD && now_us >= k->lease_expires_us)
+	if (k->guard_test.result == SELF_TEST_FAILED &&
+	    (message->spawn.isolated_owner[0] != '\0' || message->spawn.launch_order.len > 0))
+		return "the job could get this node's DynamoDB credentials";
+	if (message->spawn.on_lost != ON_LOST_HOLD &&
+	    now_us >= keeper_start_deadline_us(k, message->spawn.own_lease))
 		return "no lease";
 	return exec_options_reject_reason(&message->spawn.options, k->capabilities);
 }
@@ -127,6 +134,7 @@ void keeper_handle_spawn(struct keeper *k, const struct keeper_message *message,
 	slot->state = SLOT_STARTING;
 	slot->upload = message->spawn.is_early ? UPLOAD_ARRIVING : UPLOAD_WHOLE;
 	slot->on_lost = message->spawn.on_lost;
+	slot->own_lease = message->spawn.own_lease;
 	slot->kill_after_ms = message->spawn.kill_after_ms;
 	slot->min_grace_ms = message->spawn.min_grace_ms;
 	slot->result.started_wall_us = event->wall_us;

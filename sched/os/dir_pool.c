@@ -111,11 +111,17 @@ static bool is_untouched(int dir_fd, const char *name)
 
 /* Whether we own the directory and others can neither list nor modify it. A shared workdir belongs
  * to the job's user. */
-static bool is_private(int dir_fd)
+static bool is_private(const struct stat *st)
 {
-	struct stat st;
+	return st->st_uid == file_owner() && (st->st_mode & 066) == 0;
+}
 
-	return fstat(dir_fd, &st) == 0 && st.st_uid == file_owner() && (st.st_mode & 066) == 0;
+static bool drop_sandboxed_workdir(int dir_fd, const struct stat *st)
+{
+	if ((st->st_mode & ALLPERMS) != DIR_POOL_SANDBOXED_MODE)
+		return true;
+	return (unlinkat(dir_fd, "work", AT_REMOVEDIR) == 0 || errno == ENOENT) &&
+	       fchmod(dir_fd, 0700) == 0;
 }
 
 static bool is_attempt_name(const char *name)
@@ -129,8 +135,10 @@ static bool is_attempt_name(const char *name)
 static bool all_entries_pass(int dir_fd, const char *name, bool (*visit)(int, const char *))
 {
 	AUTO_FD fd = directory_open(dir_fd, name);
+	struct stat st;
 
-	return fd >= 0 && is_private(fd) && for_each_entry(fd, visit);
+	return fd >= 0 && fstat(fd, &st) == 0 && is_private(&st) && for_each_entry(fd, visit) &&
+	       drop_sandboxed_workdir(fd, &st);
 }
 
 bool dir_pool_put(int dir_fd, const char *name)

@@ -10,6 +10,10 @@
 
 #include <sys/types.h>
 
+/* Of an attempt's directory whose workdir is never reused. Another job in its sandbox may hold that open,
+ * and has the uid of the next one. */
+#define DIR_POOL_SANDBOXED_MODE 0710
+
 /* For the agent: empty the directory `name` and add it to the pool. False if it is not a reusable
  * attempt directory or the pool is full; some of its files may be gone by then. */
 bool dir_pool_put(int dir_fd, const char *name);

@@ -45,9 +45,7 @@ void job_namespace_init(struct job_namespace *ns)
 	if (range != NULL && !job_namespace_parse_uids(range, ns))
 		ns->error =
 			(struct os_error){"WITAN_JOB_UIDS must be FIRST:COUNT, at least 1000:2"};
-	else if (geteuid() != 0)
-		ns->error = (struct os_error){
-			"the keeper was not started as root, as witan-keeper@.service does"};
+	ns->needs_sandboxes = geteuid() != 0;
 }
 
 pid_t job_namespace_fork(void)
@@ -154,7 +152,8 @@ void job_namespace_create(struct job_namespace *ns, uid_t uid, gid_t gid)
 	struct id_maps maps = {.action = "write WITAN_JOB_UIDS to"};
 
 	job_namespace_init(ns);
-	if (ns->error.text[0] != '\0' || !collect_groups(ns, gid) || uid == 0)
+	if (ns->error.text[0] != '\0' || ns->needs_sandboxes || !collect_groups(ns, gid) ||
+	    uid == 0)
 		return;
 	format_map(ns, uid, 0, maps.uids);
 	format_map(ns, gid, ns->group_count, maps.gids);

@@ -29,6 +29,7 @@ struct job_namespace {
 	uint32_t uid_count;
 	gid_t groups[JOB_GROUPS_MAX]; /* supplementary groups of all isolated jobs */
 	int group_count;
+	bool needs_sandboxes;  /* the keeper was not started as root, so it cannot use these uids */
 	struct os_error error; /* why jobs cannot be isolated, or "" */
 };
 

@@ -11,6 +11,7 @@
 
 #include "core/base/must.h"
 #include "core/os/fd.h"
+#include "sched/os/adopters.h"
 #include "sched/os/procfs_timed.h"
 #include "sched/proto/exec/session_argv.h"
 
@@ -161,7 +162,7 @@ static struct process_tree *match_session_helper(struct process_tree *const *tre
 	return NULL;
 }
 
-struct process_tree *process_trees_match(struct process_tree *const *trees, uint32_t count,
+static struct process_tree *match_claims(struct process_tree *const *trees, uint32_t count,
 					 const struct procfs_process *orphan, bool *has_markers)
 {
 	struct match known;
@@ -184,6 +185,18 @@ struct process_tree *process_trees_match(struct process_tree *const *trees, uint
 	return found != NULL ? found : match_session_helper(trees, count, orphan->pid);
 }
 
+/* A process chooses its variables and arguments, but not its sandbox. */
+struct process_tree *process_trees_match(struct process_tree *const *trees, uint32_t count,
+					 const struct procfs_process *orphan, bool *has_markers)
+{
+	struct process_tree *tree = match_claims(trees, count, orphan, has_markers);
+
+	if (tree == NULL || !adopters_contain(orphan->parent) || tree->adopter == orphan->parent)
+		return tree;
+	*has_markers = true;
+	return NULL;
+}
+
 void process_trees_mark(struct process_tree *const *trees, uint32_t count,
 			struct procfs_snapshot *processes)
 {
@@ -202,7 +215,7 @@ void process_trees_mark(struct process_tree *const *trees, uint32_t count,
 	for (uint32_t i = 0; i < processes->count; i++) {
 		struct procfs_process *process = &processes->items[i];
 
-		if (process->mark == NULL && process->parent == keeper)
+		if (process->mark == NULL && procfs_is_adopted(process, keeper))
 			process->mark = process_trees_match(trees, count, process, &has_markers);
 	}
 	procfs_spread_marks(processes);

@@ -1,9 +1,9 @@
 /* Decides which job a process belongs to.
  *
  * A job's tree is its first process, the members of that one's session, the job's orphans, and all
- * their descendants. An orphan is a process that was reparented to the keeper. It is matched by its
- * session, by its cgroup, or by WITAN_JOB, WITAN_STEP and WITAN_ATTEMPT in its environment. A
- * session's helper is also matched by its arguments. */
+ * their descendants. An orphan is a process that was reparented to the keeper, or to a sandbox's
+ * init. It is matched by its session, by its cgroup, or by WITAN_JOB, WITAN_STEP and WITAN_ATTEMPT in
+ * its environment. A session's helper is also matched by its arguments. */
 #pragma once
 
 #include <stdint.h>
@@ -18,6 +18,7 @@
 
 struct process_tree {
 	int32_t supervisor; /* the leader's parent, which adopts its orphans; 0: the keeper */
+	int32_t adopter;    /* the init of its sandbox; 0: it has none */
 	int32_t leader;     /* the first process; it leads a session and a process group */
 	char cgroup[KEEPER_TEXT_MAX];            /* "": none */
 	char markers[MARKER_COUNT][MARKER_SIZE]; /* "WITAN_JOB=…" */

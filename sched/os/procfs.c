@@ -14,6 +14,7 @@
 #include "core/base/grow.h"
 #include "core/os/clock.h"
 #include "core/os/fd.h"
+#include "sched/os/adopters.h"
 #include "sched/os/file_owner.h"
 
 #define INITIAL_CAPACITY 256u
@@ -149,12 +150,22 @@ static void add_children(struct procfs_snapshot *snapshot, const char *path)
 	if (children == NULL)
 		return;
 	while (fscanf(children, "%d", &pid) == 1)
-		procfs_snapshot_add(snapshot, pid);
+		if (!adopters_contain(pid))
+			procfs_snapshot_add(snapshot, pid);
 	fclose(children);
+}
+
+bool procfs_is_adopted(const struct procfs_process *process, int32_t self)
+{
+	if (process->parent == self)
+		return !adopters_contain(process->pid);
+	return adopters_contain(process->parent);
 }
 
 void procfs_snapshot_init_adopted(struct procfs_snapshot *snapshot)
 {
+	int32_t adopters[ADOPTERS_MAX];
+	const uint32_t adopter_count = adopters_list(adopters);
 	char path[64];
 
 	snprintf(path, sizeof(path), "/proc/self/task/%d/children", (int)getpid());
@@ -164,6 +175,11 @@ void procfs_snapshot_init_adopted(struct procfs_snapshot *snapshot)
 	}
 	*snapshot = (struct procfs_snapshot){0};
 	add_children(snapshot, path);
+	for (uint32_t i = 0; i < adopter_count; i++) {
+		snprintf(path, sizeof(path), "/proc/%d/task/%d/children", (int)adopters[i],
+			 (int)adopters[i]);
+		add_children(snapshot, path);
+	}
 	sort_by_pid(snapshot);
 }
 

@@ -31,8 +31,10 @@ struct procfs_snapshot {
 /* List all processes. Release the snapshot with procfs_snapshot_fini(). */
 void procfs_snapshot_init(struct procfs_snapshot *snapshot);
 /* List only the main thread's children, or all processes if the kernel does not support that.
- * A subreaper's main thread adopts its orphans. */
+ * A subreaper's main thread adopts its orphans. Each of adopters.h is replaced by its children. */
 void procfs_snapshot_init_adopted(struct procfs_snapshot *snapshot);
+/* Whether it is a child of this process, which has the pid `self`, or of one of adopters.h. */
+bool procfs_is_adopted(const struct procfs_process *process, int32_t self);
 /* Add a process, and then the descendants of all that are listed; possibly other processes too.
  * One whose parent or sibling exits meanwhile can be missed, so do not rely on this for signals. */
 void procfs_snapshot_add(struct procfs_snapshot *snapshot, int32_t pid);

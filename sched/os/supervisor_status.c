@@ -192,7 +192,7 @@ struct supervisor_status status_reader_read(const struct status_reader *reader, 
 	if (!page || !page->is_attached)
 		return end_marks_read(stdout_fd);
 	return (struct supervisor_status){
-		.progress = known_or_zero(page->progress, COMMAND_TIMED_OUT),
+		.progress = known_or_zero(page->progress, COMMAND_UNHEALTHY),
 		.fault = known_or_zero(page->fault, START_FAULT_SETUP),
 		.packing = known_or_zero(page->packing, PACKING_DONE),
 		.data_loss = known_or_zero(page->data_loss, DATA_LOSS_RESULTS),

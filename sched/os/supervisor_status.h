@@ -1,7 +1,7 @@
 /* How a job's supervisor reports to the keeper and the launcher.
  *
  * The status is in shared memory, so both can read it, and it outlasts SIGKILL. The supervisor gets
- * it as a descriptor, which the command does not inherit. After the command's end it touches that
+ * it as a descriptor, which the command does not inherit. With each change of `progress` it touches that
  * descriptor, which wakes the keeper through inotify. */
 #pragma once
 
@@ -17,6 +17,7 @@ enum command_progress {
 	COMMAND_NOT_ENDED, /* or it was stopped */
 	COMMAND_ENDED,     /* by itself */
 	COMMAND_TIMED_OUT, /* it has a checkpoint, and has ended after its warning */
+	COMMAND_UNHEALTHY, /* its check keeps failing, so the keeper is to stop the attempt */
 };
 
 /* Why the command has not started. */

@@ -24,6 +24,7 @@ const char *end_reason_wire_text(enum end_reason reason)
 		[END_REASON_PREEMPTED] = "preempted",
 		[END_REASON_TASK_FAILED] = "another task has failed",
 		[END_REASON_STRAY] = "no longer assigned to this worker",
+		[END_REASON_CHECK_FAILED] = "its check kept failing",
 	};
 
 	must(reason < END_REASON_COUNT);

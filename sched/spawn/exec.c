@@ -20,13 +20,17 @@
 #include "core/os/clock.h"
 #include "core/os/deadline_notice.h"
 #include "core/os/fd.h"
+#include "core/os/process.h"
 #include "sched/os/cgroup.h"
+#include "sched/os/isolated_view.h"
 #include "sched/os/loader_variables.h"
 #include "sched/proto/exec/reserved_variables.h"
 #include "sched/proto/exec/slurm_job.h"
 #include "sched/spawn/device_filter.h"
+#include "sched/spawn/endpoint_filter.h"
 #include "sched/spawn/exec_child.h"
 #include "sched/spawn/image_helper.h"
+#include "sched/spawn/indirect_exec.h"
 #include "sched/spawn/job_dirs.h"
 #include "sched/spawn/job_login.h"
 #include "sched/spawn/launcher_client.h"
@@ -46,6 +50,7 @@ struct launcher {
 	struct job_user default_user;
 	const struct cgroup_controllers *controllers;
 	struct owner_table *owners;
+	struct sandbox_table *sandboxes;
 	struct launcher_client *client;
 	int user_namespace_fd;
 	int null_fd;
@@ -86,8 +91,9 @@ void launcher_set_rlimits(struct launcher *launcher, const struct job_rlimits *c
 }
 
 void launcher_set_isolation(struct launcher *launcher, const struct job_namespace *ns,
-			    const char *data_dir)
+			    struct sandbox_table *sandboxes, const char *data_dir)
 {
+	launcher->sandboxes = sandboxes;
 	launcher->owners = owner_table_open(ns, data_dir);
 	launcher->user_namespace_fd = ns->fd;
 }
@@ -118,6 +124,7 @@ struct launch_plan *launch_plan_open(void)
 	struct launch_plan *plan = must_calloc(1, sizeof(*plan));
 
 	map_status(plan);
+	helper_find("", plan->program_directory);
 	plan->gpu_numbers = must_calloc(1, sizeof(*plan->gpu_numbers));
 	return plan;
 }
@@ -129,9 +136,17 @@ void launch_plan_detach(struct launch_plan *plan)
 	plan->keeper_pid = getpid();
 }
 
-int32_t launch_plan_pid(const struct launch_plan *plan)
+bool launch_plan_has_pid(const struct launch_plan *plan, int32_t pid)
 {
-	return plan->status->pid;
+	return plan->status->pid == pid || plan->status->relay_pid == pid;
+}
+
+void launch_plan_kill_sandboxed(const struct launch_plan *plan)
+{
+	const pid_t pid = plan->status->pid;
+
+	if (plan->sandbox != NULL && pid > 0)
+		kill(pid, SIGKILL);
 }
 
 void launch_plan_close(struct launch_plan *plan)
@@ -146,8 +161,9 @@ void launch_plan_close(struct launch_plan *plan)
 /* Copy the environment, and add HOME and USER from the passwd entry unless they are set. */
 static bool fill_environment(struct launch_plan *plan)
 {
+	const bool has_own_home = plan->isolated || plan->sandbox != NULL;
 	const char *const names[] = {"HOME=", "USER="};
-	const char *const values[] = {plan->isolated ? plan->directory : plan->user.home,
+	const char *const values[] = {has_own_home ? plan->directory : plan->user.home,
 				      plan->user.name};
 	uint32_t count = 0;
 	bool found[2] = {false, false};
@@ -276,6 +292,11 @@ static bool prepare_cgroups(struct launch_plan *plan)
 		close(fd);
 		return false;
 	}
+	if (!endpoint_filter_apply(fd, plan->spawn)) {
+		os_error_set(&plan->error, "filter connections of", cgroup);
+		close(fd);
+		return false;
+	}
 	if (has_limits && !resource_limits_apply(plan->controllers, plan->spawn, fd, plan->join_fds,
 						 &plan->error)) {
 		close(fd);
@@ -308,6 +329,13 @@ static bool open_unread_pipes(int write_fds[STREAM_COUNT])
 	return true;
 }
 
+/* Whether one of witan's programs is the first that the child executes. */
+static bool has_helper(const struct launch_plan *plan)
+{
+	return plan->image_fd >= 0 || plan->helper_fds[HELPER_PROGRAM] >= 0 ||
+	       plan->helper_fds[HELPER_SESSION_PROGRAM] >= 0;
+}
+
 static bool prepare_resources(struct launch_plan *plan)
 {
 	/* UPGRADE_FROM(0.6.0): its launcher does not pass the status on; see sched/os/end_mark.h. */
@@ -318,6 +346,7 @@ static bool prepare_resources(struct launch_plan *plan)
 	    (plan->spawn->launch_order.len == 0 && !image_helper_prepare(plan)) ||
 	    !fill_environment(plan))
 		return false;
+	job_mounts_prepare(plan);
 	if (plan->spawn->joins_attempt
 		    ? !open_unread_pipes(plan->write_fds)
 		    : !output_pump_open(&plan->pump,
@@ -329,7 +358,7 @@ static bool prepare_resources(struct launch_plan *plan)
 	return create_secret_fds(plan) && create_deadline_notice(plan) &&
 	       create_supervisor_status(plan) &&
 	       files_helper_open(plan->spawn, plan->helper_fds, &plan->parts, &plan->error) &&
-	       prepare_cgroups(plan);
+	       prepare_cgroups(plan) && (has_helper(plan) || indirect_exec_prepare(plan));
 }
 
 void launch_plan_close_fds(const struct launch_plan *plan)
@@ -398,6 +427,9 @@ static struct launch_result child_failure(const struct launch_plan *plan)
 		return result;
 	}
 	write_error_to_job(plan, strerror(status->errnum));
+	if (status->stage == STAGE_CHDIR && status->errnum == ENOENT && plan->sandbox != NULL)
+		snprintf(result.error.text, sizeof(result.error.text),
+			 "chdir %.32s: " SANDBOX_VIEW_TEXT, plan->directory);
 	if (result.err == ERR_NOT_FOUND && is_in_workdir(plan->spawn))
 		snprintf(result.reason, sizeof(result.reason),
 			 "could not be executed: No such file or directory; to send local files "
@@ -433,12 +465,11 @@ static struct launch_result start_child(struct launch_plan *plan)
 {
 	gpu_numbers_prepare(plan->gpu_numbers, plan->env);
 	const uint64_t latest_us = clock_now_us() + EXEC_TIMEOUT_US;
-	const bool has_helper = plan->image_fd >= 0 || plan->helper_fds[HELPER_PROGRAM] >= 0 ||
-				plan->helper_fds[HELPER_SESSION_PROGRAM] >= 0;
+	const bool defers_variables = has_helper(plan);
 	char *deferred[sizeof(plan->env) / sizeof(*plan->env)];
 	uint32_t count = 0;
 
-	for (const char **entry = plan->env; has_helper && *entry != NULL; entry++) {
+	for (const char **entry = plan->env; defers_variables && *entry != NULL; entry++) {
 		deferred[count] = loader_variable_defer(*entry);
 		if (deferred[count] != NULL)
 			*entry = deferred[count++];
@@ -450,12 +481,15 @@ static struct launch_result start_child(struct launch_plan *plan)
 
 	while (count > 0)
 		free(deferred[--count]);
+	if (pid < 0 && errnum != 0) /* in a sandbox's relay */
+		return child_failure(plan);
 	if (pid < 0)
 		return plan->cgroup_fd >= 0
 			       ? call_failure(ERR_IO, errno, "clone3", plan->spawn->cgroup)
 			       : call_failure(ERR_IO, errno, "vfork", "");
 	if (errnum == 0 && !was_killed_by_timeout(pid, plan->deadline_us))
 		return (struct launch_result){.pid = pid,
+					      .inner_pid = plan->status->inner_pid,
 					      .uid = plan->user.uid,
 					      .reports_oom = is_slurm_job(plan->spawn)};
 	if (waitpid(pid, &status, 0) != pid)
@@ -475,7 +509,10 @@ struct launch_result launch_run(struct launch_plan *plan)
 	struct stat st;
 
 	result.cgroup_cpu_us = cpu_us;
+	result.sandbox = plan->sandbox;
+	result.cache_uid = plan->cache_uid;
 	launch_plan_close_fds(plan);
+	free(plan->indirect_argv);
 	result.pump = plan->pump;
 	if (result.err == OK) {
 		result.notice = plan->notice;
@@ -504,6 +541,9 @@ void launch_plan_reset(struct launch_plan *plan)
 	plan->pump =
 		(struct output_pump){.pipe_fds = {-1, -1}, .file_fds = {-1, -1}, .wake_fd = -1};
 	plan->write_fds[STREAM_OUT] = plan->write_fds[STREAM_ERR] = -1;
+	plan->sandbox = NULL;
+	plan->indirect_argv = NULL;
+	plan->mounts.is_needed = false;
 	plan->notice = NULL;
 	plan->parts = NULL;
 	plan->supervisor_status = (struct status_reader){0};
@@ -551,20 +591,40 @@ static const struct job_user *cached_user(const struct launcher *launcher, const
 	return NULL;
 }
 
-/* Replace the plan's user by the owner's own. */
+/* The job keeps the keeper's uid, so the owner's uid only tells its image cache from the others. */
+static bool prepare_sandbox(struct launcher *launcher, struct launch_plan *plan)
+{
+	const char *owner = plan->spawn->isolated_owner;
+
+	if (plan->spawn->uses_image_cache &&
+	    !owner_table_claim(launcher->owners, owner, &plan->cache_uid, &plan->error))
+		return false;
+	if (!owner_table_is_usable(launcher->owners, &plan->error))
+		return false;
+	plan->sandbox = sandbox_acquire(launcher->sandboxes, owner, &plan->error);
+	return plan->sandbox != NULL;
+}
+
+/* Give the plan its owner's sandbox, or replace its user by the owner's own. */
 static bool prepare_isolation(struct launcher *launcher, struct launch_plan *plan)
 {
 	const char *owner = plan->spawn->isolated_owner;
 
 	plan->user_namespace_fd = plan->mount_namespace_fd = -1;
-	plan->isolated = owner[0] != '\0';
-	if (!plan->isolated)
+	plan->isolated = owner[0] != '\0' && launcher->sandboxes == NULL;
+	plan->cache_uid = plan->user.uid;
+	if (owner[0] == '\0')
 		return true;
 	must(launcher->owners != NULL);
+	if (launcher->sandboxes != NULL)
+		return prepare_sandbox(launcher, plan);
 	plan->switches_user = true;
 	plan->user_namespace_fd = launcher->user_namespace_fd;
-	return owner_table_resolve(launcher->owners, owner, &plan->user, &plan->mount_namespace_fd,
-				   &plan->error);
+	if (!owner_table_resolve(launcher->owners, owner, &plan->user, &plan->mount_namespace_fd,
+				 &plan->error))
+		return false;
+	plan->cache_uid = plan->user.uid;
+	return true;
 }
 
 bool launch_prepare(struct launcher *launcher, const struct spawn_request *spawn,
@@ -606,6 +666,7 @@ bool launch_prepare(struct launcher *launcher, const struct spawn_request *spawn
 	}
 	*out = failure(ERR_IO, errno);
 	out->error = plan->error;
+	out->sandbox = plan->sandbox;
 	launch_plan_close_fds(plan);
 	output_pump_close(&plan->pump);
 	status_reader_close(&plan->supervisor_status);

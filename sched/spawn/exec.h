@@ -12,6 +12,7 @@
 #include "sched/os/supervisor_status.h"
 #include "sched/spawn/output_pump.h"
 #include "sched/spawn/resource_limits.h"
+#include "sched/spawn/sandbox.h"
 
 struct deadline_notice;
 struct launcher;
@@ -22,9 +23,9 @@ struct part_sender;
  * and a static message in `error` if jobs cannot run as that user. */
 struct launcher *launcher_open(const char *user, const struct cgroup_controllers *controllers,
 			       const char **error);
-/* Required before a spawn with an isolated owner. Borrows `ns`. */
+/* Required before a spawn with an isolated owner. Borrows `ns`, and `sandboxes`, which is NULL unless `ns` needs them. */
 void launcher_set_isolation(struct launcher *launcher, const struct job_namespace *ns,
-			    const char *data_dir);
+			    struct sandbox_table *sandboxes, const char *data_dir);
 /* Required before a spawn with a launch order. Borrows `client`. */
 void launcher_set_client(struct launcher *launcher, struct launcher_client *client);
 /* Have `inotify_fd` report the end of a supervisor's command. Borrows it. */
@@ -35,7 +36,10 @@ void launcher_close(struct launcher *launcher);
 
 struct launch_result {
 	int32_t pid;
-	int32_t supervisor; /* its parent in witan-launcher; 0: the keeper */
+	int32_t supervisor;      /* its parent in witan-launcher; 0: the keeper */
+	struct sandbox *sandbox; /* or NULL; the caller releases it, also after a failure */
+	int32_t inner_pid;       /* the pid there */
+	uint32_t cache_uid;      /* names its image cache there */
 	uint32_t uid;
 	int launcher_fd; /* the connection to that process */
 	/* ERR_NOT_FOUND, ERR_DENIED: cannot execute; ERR_IO: setup failed; ERR_AUTH: the launcher
@@ -60,8 +64,12 @@ struct launch_plan;
 
 struct launch_plan *launch_plan_open(void);
 void launch_plan_close(struct launch_plan *plan);
-/* The child's pid, which the child stores as its first action; 0 until then. Thread-safe. */
-int32_t launch_plan_pid(const struct launch_plan *plan);
+/* Whether the plan has created that process, which the spawning thread may yet reap. Thread-safe. */
+bool launch_plan_has_pid(const struct launch_plan *plan, int32_t pid);
+
+/* For a launch that is overdue. Another job in its sandbox can stop the child before that has armed
+ * its own timer. Thread-safe. */
+void launch_plan_kill_sandboxed(const struct launch_plan *plan);
 
 /* Whether launch_prepare() can be called for `user` without a lookup. */
 bool launch_user_is_cached(const struct launcher *launcher, const struct launch_plan *plan,

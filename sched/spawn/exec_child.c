@@ -12,17 +12,21 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/capability.h>
+#include <sched.h>
 #include <signal.h>
 #include <string.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
+#include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
 
 #include "core/os/clock.h"
 #include "core/os/linux_compat.h"
+#include "sched/os/isolated_view.h"
+#include "sched/spawn/call_filter.h"
 #include "sched/spawn/image_helper.h"
 #include "sched/spawn/job_dirs.h"
 #include "sched/spawn/workdir_adopt.h"
@@ -82,6 +86,19 @@ static void child_drop_privileges(const struct launch_plan *plan)
 			    syscall(SYS_setresuid, user->uid, user->uid, user->uid));
 	}
 	child_check(plan, "capset", syscall(SYS_capset, &header, none));
+}
+
+static void child_make_mounts(const struct launch_plan *plan)
+{
+	/* In a sandbox, the child was created with a mount namespace of its own. */
+	if (plan->sandbox == NULL) {
+		child_check(plan, "unshare", unshare(CLONE_NEWNS));
+		child_check(plan, "mount", mount(NULL, "/", NULL, MS_REC | MS_SLAVE, NULL));
+	}
+	const char *path = job_mounts_apply(&plan->mounts);
+
+	if (path != NULL)
+		child_fail(plan, STAGE_SETUP, "mount", path);
 }
 
 static void child_enter_namespaces(const struct launch_plan *plan)
@@ -204,6 +221,42 @@ static void child_reopen_program(int fd, int flags)
 	close(new_fd);
 }
 
+/* The keeper's descriptor is on a writable mount, and a job could open it again through /proc. */
+static void child_use_sandboxed_program(const struct launch_plan *plan, int fd, const char *name,
+					int flags)
+{
+	char path[sizeof(plan->program_directory) + NAME_MAX];
+
+	memcpy(stpcpy(path, plan->program_directory), name, strlen(name) + 1);
+	const int new_fd = open(path, O_PATH | O_CLOEXEC);
+
+	if (new_fd < 0 || dup3(new_fd, fd, flags) < 0)
+		child_fail(plan, STAGE_SETUP, "open in the sandbox", name);
+	close(new_fd);
+}
+
+static void child_reopen_programs(const struct launch_plan *plan)
+{
+	const struct {
+		bool is_used;
+		int fd, flags;
+		const char *name;
+	} programs[] = {
+		{plan->helper_fds[HELPER_PROGRAM] >= 0, FILES_UPLOAD_FD + HELPER_PROGRAM, O_CLOEXEC,
+		 FILES_HELPER},
+		{plan->image_fd >= 0, IMAGE_HELPER_FD, 0, IMAGE_HELPER},
+		{plan->helper_fds[HELPER_SESSION_PROGRAM] >= 0, SESSION_PROGRAM_FD, 0, "witan"},
+	};
+
+	for (size_t i = 0; i < sizeof(programs) / sizeof(*programs); i++) {
+		if (programs[i].is_used && plan->sandbox != NULL)
+			child_use_sandboxed_program(plan, programs[i].fd, programs[i].name,
+						    programs[i].flags);
+		else if (programs[i].is_used && plan->isolated)
+			child_reopen_program(programs[i].fd, programs[i].flags);
+	}
+}
+
 static void child_set_up_helper_fds(const struct launch_plan *plan)
 {
 	child_close_range(plan, SECRET_FIRST_FD + plan->secret_count, HIGH_FD - 1);
@@ -217,10 +270,8 @@ static void child_set_up_helper_fds(const struct launch_plan *plan)
 	if (plan->image_range_fd >= 0)
 		child_check(plan, "dup2", dup2(plan->image_range_fd, IMAGE_RANGE_FD));
 	child_close_range(plan, HIGH_FD, ~0u);
-	if (plan->mount_namespace_fd >= 0 && plan->helper_fds[HELPER_PROGRAM] >= 0)
-		child_reopen_program(FILES_UPLOAD_FD + HELPER_PROGRAM, O_CLOEXEC);
-	if (plan->mount_namespace_fd >= 0 && plan->image_fd >= 0)
-		child_reopen_program(IMAGE_HELPER_FD, 0);
+	if (plan->sandbox != NULL)
+		child_reopen_programs(plan); /* before /tmp is covered, where they may be */
 }
 
 /* An end of file would pass for empty input, so reading must fail. It does on a socket that is not
@@ -278,14 +329,19 @@ static void child_arm_timeout(const struct launch_plan *plan)
 
 static void child_enter_directory(const struct launch_plan *plan)
 {
-	if (chdir(plan->directory) == 0)
-		return;
+	const bool may_be_stand_in = plan->mounts.is_needed && strcmp(plan->directory, "/") != 0;
+
+	if (chdir(plan->directory) == 0) {
+		if (!may_be_stand_in || !isolated_view_is_in_stand_in())
+			return;
+		errno = plan->sandbox != NULL ? ENOENT : EACCES;
+	}
 	if (!plan->spawn->only_signals)
 		child_fail(plan, STAGE_CHDIR, "chdir", plan->directory);
 	child_check(plan, "chdir", chdir("/"));
 }
 
-static const char *search_path(const char *const *env)
+const char *exec_child_search_path(const char *const *env)
 {
 	for (; *env != NULL; env++)
 		if (strncmp(*env, "PATH=", 5) == 0)
@@ -297,10 +353,12 @@ static const char *search_path(const char *const *env)
 {
 	sigset_t none;
 	int errnum = ENOENT;
-	const char *rest = search_path(plan->env), *path;
+	const char *rest = exec_child_search_path(plan->env), *path;
 	char buffer[PATH_MAX];
 
-	plan->status->pid = (int32_t)syscall(SYS_getpid);
+	plan->status->inner_pid = (int32_t)syscall(SYS_getpid);
+	if (plan->sandbox == NULL)
+		plan->status->pid = plan->status->inner_pid;
 	sigemptyset(&none);
 	child_arm_timeout(plan);
 	child_unshare_fds(plan);
@@ -310,6 +368,11 @@ static const char *search_path(const char *const *env)
 	child_join_cgroups(plan);
 	child_enter_namespaces(plan);
 	child_set_up_fds(plan);
+	umask(022);
+	if (plan->mounts.is_needed)
+		child_make_mounts(plan);
+	if (plan->sandbox == NULL)
+		child_reopen_programs(plan);
 	child_set_rlimits(plan);
 	/* Our own workdir may be below a directory that only the keeper can enter. A directory that
 	 * the job names must be accessible to the job's user. */
@@ -321,28 +384,31 @@ static const char *search_path(const char *const *env)
 	if (!plan->spawn->create_workdir)
 		child_enter_directory(plan);
 	gpu_numbers_apply(plan->gpu_numbers);
-	umask(022);
 	/* Changing user clears PDEATHSIG, so set it afterwards. The keeper may be dead by then. */
 	if (!plan->allows_setuid)
 		child_check(plan, "prctl", prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0));
 	child_check(plan, "prctl", prctl(PR_SET_PDEATHSIG, SIGKILL));
-	if (getppid() != plan->keeper_pid)
+	if (plan->sandbox == NULL && getppid() != plan->keeper_pid) /* a sandbox ends with it */
 		_exit(127);
 	sigprocmask(SIG_SETMASK, &none, NULL);
 	/* In a VM the timer's interrupt can be late enough for exec to cancel an alarm that is
 	 * already due. */
 	if (clock_now_us() >= plan->deadline_us)
-		kill(plan->status->pid, SIGKILL);
+		kill(plan->status->inner_pid, SIGKILL);
 	if (plan->helper_fds[HELPER_PROGRAM] >= 0)
 		child_check(plan, "execveat " FILES_HELPER,
 			    syscall(SYS_execveat, FILES_UPLOAD_FD + HELPER_PROGRAM, "",
 				    plan->spawn->argv, plan->env, AT_EMPTY_PATH));
+	if (plan->indirect_argv != NULL)
+		child_check(plan, "execveat " IMAGE_HELPER,
+			    syscall(SYS_execveat, IMAGE_HELPER_FD, "", plan->indirect_argv,
+				    plan->env, AT_EMPTY_PATH));
 	while ((path = search_path_next(&rest, plan->spawn->argv[0], buffer)) != NULL) {
 		execve(path, (char *const *)plan->spawn->argv, (char *const *)plan->env);
 		if (errno != ENOENT && errno != ENOTDIR)
 			errnum = errno;
 	}
-	interpreter_find_fault(plan->spawn->argv[0], search_path(plan->env),
+	interpreter_find_fault(plan->spawn->argv[0], exec_child_search_path(plan->env),
 			       &plan->status->interpreter);
 	errno = errnum;
 	child_fail(plan, STAGE_EXEC, "execve", plan->spawn->argv[0]);
@@ -350,10 +416,11 @@ static const char *search_path(const char *const *env)
 
 /* Call clone or clone3; returns the pid, 0 in the child, or a negative errno. It is inline because
  * the child would return from a wrapper function and then overwrite the parent's return address. */
-static inline __attribute__((always_inline)) long raw_clone(long number, long first, long second)
+static inline __attribute__((always_inline)) long raw_clone(long number, long first, long second,
+							    long third)
 {
 #if !CAN_SHARE_STACK
-	long result = syscall(number, first, second);
+	long result = syscall(number, first, second, third);
 
 	return result < 0 ? -errno : result;
 #elif defined(__x86_64__)
@@ -361,15 +428,16 @@ static inline __attribute__((always_inline)) long raw_clone(long number, long fi
 
 	__asm__ volatile("syscall"
 			 : "=a"(result)
-			 : "0"(number), "D"(first), "S"(second)
+			 : "0"(number), "D"(first), "S"(second), "d"(third)
 			 : "rcx", "r11", "memory");
 	return result;
 #else
 	register long x8 __asm__("x8") = number;
 	register long x0 __asm__("x0") = first;
 	register long x1 __asm__("x1") = second;
+	register long x2 __asm__("x2") = third;
 
-	__asm__ volatile("svc 0" : "+r"(x0) : "r"(x8), "r"(x1) : "memory");
+	__asm__ volatile("svc 0" : "+r"(x0) : "r"(x8), "r"(x1), "r"(x2) : "memory");
 	return x0;
 #endif
 }
@@ -379,10 +447,11 @@ static inline __attribute__((always_inline)) long raw_clone(long number, long fi
 static __attribute__((noinline)) pid_t start_clone(const struct launch_plan *plan, long number,
 						   long first, long second)
 {
-	long pid = raw_clone(number, first, second);
+	long pid =
+		raw_clone(number, first, second, plan->sandbox != NULL ? call_filter_secret() : 0);
 
 	if (pid == 0)
-		child_main(plan, plan->spawn->yields_memory);
+		child_main(plan, plan->spawn->yields_memory && plan->sandbox == NULL);
 	if (pid >= 0)
 		return (pid_t)pid;
 	errno = (int)-pid;
@@ -398,6 +467,57 @@ static __attribute__((noinline)) pid_t start_vfork(const struct launch_plan *pla
 	return pid;
 }
 
+/* Only the children of a process enter the PID namespace that it has joined, and the keeper cannot join
+ * one itself. So a relay does, and creates the child as the keeper's. */
+[[noreturn]] static void relay_main(const struct launch_plan *plan)
+{
+	struct linux_clone_args args = {.flags = CLONE_VFORK | CLONE_FILES | CLONE_NEWNS |
+						 CLONE_PARENT | CLONE_PARENT_SETTID |
+						 (CAN_SHARE_STACK ? CLONE_VM : 0),
+					.parent_tid = (uintptr_t)&plan->status->pid};
+
+	if (plan->cgroup_fd >= 0) {
+		args.flags |= CLONE_INTO_CGROUP;
+		args.cgroup = (unsigned int)plan->cgroup_fd;
+	}
+	if (plan->spawn->yields_memory)
+		child_yield_memory();
+	for (uint32_t i = 0; i < SANDBOX_NAMESPACE_COUNT; i++)
+		child_check(plan, "setns", syscall(SYS_setns, plan->sandbox->namespace_fds[i], 0));
+	child_check(plan, "clone3", start_clone(plan, SYS_clone3, (long)&args, sizeof(args)));
+	_exit(0);
+}
+
+static __attribute__((noinline)) void start_relay(void *argument)
+{
+	const struct launch_plan *plan = argument;
+	const bool shares_memory = CAN_SHARE_STACK && !plan->spawn->yields_memory;
+	struct linux_clone_args args = {.flags = CLONE_VFORK | CLONE_FILES | CLONE_PARENT_SETTID |
+						 (shares_memory ? CLONE_VM : 0),
+					.parent_tid = (uintptr_t)&plan->status->relay_pid,
+					.exit_signal = SIGCHLD};
+
+	errno = ETIMEDOUT;
+	if (clock_now_us() >= plan->deadline_us) /* it has waited for the owner's other launches */
+		return;
+	const long pid = raw_clone(SYS_clone3, (long)&args, sizeof(args), call_filter_secret());
+
+	if (pid == 0)
+		relay_main(plan);
+	if (pid < 0)
+		errno = (int)-pid;
+}
+
+static pid_t start_in_sandbox(const struct launch_plan *plan)
+{
+	confined_thread_call(plan->sandbox->thread, start_relay, (void *)plan);
+	if (plan->status->relay_pid == 0)
+		return -1;
+	(void)waitpid(plan->status->relay_pid, NULL, 0);
+	errno = plan->status->errnum != 0 ? plan->status->errnum : ECHILD;
+	return plan->status->pid != 0 ? plan->status->pid : -1;
+}
+
 bool exec_child_has_clone3(void)
 {
 	return syscall(SYS_clone3, NULL, 0L) < 0 && errno != ENOSYS;
@@ -409,6 +529,8 @@ pid_t exec_child_start(const struct launch_plan *plan)
 	const bool shares_memory = CAN_SHARE_STACK && !plan->spawn->yields_memory;
 	const unsigned flags = CLONE_VFORK | CLONE_FILES | (shares_memory ? CLONE_VM : 0);
 
+	if (plan->sandbox != NULL)
+		return start_in_sandbox(plan);
 	if (plan->cgroup_fd >= 0) {
 		struct linux_clone_args args = {.flags = flags | CLONE_INTO_CGROUP,
 						.exit_signal = SIGCHLD,

@@ -80,7 +80,7 @@ static bool create_cache(struct launch_plan *plan)
 
 	snprintf(parent, sizeof(parent), "%.*s/" IMAGE_CACHE_DIRECTORY, (int)data_len, out);
 	snprintf(plan->image_cache, sizeof(plan->image_cache), IMAGE_CACHE_VARIABLE "=%s/%u",
-		 parent, plan->user.uid);
+		 parent, plan->cache_uid);
 	if ((mkdir(parent, 0700) != 0 && errno != EEXIST) ||
 	    (mkdir(cache, 0700) != 0 && errno != EEXIST))
 		return os_error_set(&plan->error, "mkdir", cache);
@@ -90,14 +90,19 @@ static bool create_cache(struct launch_plan *plan)
 	       os_error_set(&plan->error, "chown", cache);
 }
 
-bool image_helper_prepare(struct launch_plan *plan)
+bool image_helper_open(struct launch_plan *plan)
 {
 	char path[PATH_MAX];
 
+	helper_find(IMAGE_HELPER, path);
+	return open_staged(path, O_PATH, &plan->image_fd, &plan->error);
+}
+
+bool image_helper_prepare(struct launch_plan *plan)
+{
 	if (!plan->spawn->is_wrapped)
 		return true;
-	helper_find(IMAGE_HELPER, path);
-	if (!open_staged(path, O_PATH, &plan->image_fd, &plan->error))
+	if (!image_helper_open(plan))
 		return false;
 	return !plan->spawn->uses_image_cache || create_cache(plan);
 }

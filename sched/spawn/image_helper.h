@@ -4,8 +4,6 @@
 
 #include "sched/spawn/launch_plan.h"
 
-#define IMAGE_CACHE_DIRECTORY "images"
-
 /* EXEC_CAP_SUPERVISION, EXEC_CAP_IMAGE_* and EXEC_NO_IMAGE_WITH_FILES. If the tools are installed,
  * each program that supervises jobs creates a trial container. */
 uint32_t image_helper_capabilities(void);
@@ -13,3 +11,5 @@ uint32_t image_helper_capabilities(void);
 bool image_helper_prepare(struct launch_plan *plan);
 /* The directory in plan->image_cache. */
 const char *image_helper_cache(const struct launch_plan *plan);
+/* Only set `plan->image_fd`. */
+bool image_helper_open(struct launch_plan *plan);

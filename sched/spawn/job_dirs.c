@@ -266,12 +266,24 @@ static bool prepare_tmpdir(struct launch_plan *plan)
 	return chmod(guard, GUARD_MODE) == 0 || os_error_set(&plan->error, "chmod", guard);
 }
 
+static bool mark_sandboxed(struct launch_plan *plan)
+{
+	const char *out = plan->spawn->stdout_path;
+	char directory[KEEPER_TEXT_MAX];
+
+	snprintf(directory, sizeof(directory), "%.*s", (int)(strrchr(out, '/') - out), out);
+	return chmod(directory, DIR_POOL_SANDBOXED_MODE) == 0 ||
+	       os_error_set(&plan->error, "chmod", directory);
+}
+
 bool job_dirs_prepare(struct launch_plan *plan)
 {
 	plan->tmpdir[0] = '\0';
 	if (plan->spawn->joins_attempt || plan->spawn->only_packs)
 		return find_workdir(plan);
 	if (!ensure_parent(plan->spawn->stdout_path, true, plan) || !prepare_workdir(plan))
+		return false;
+	if (plan->sandbox != NULL && !mark_sandboxed(plan))
 		return false;
 	return plan->spawn->tmpdir_key == 0 || prepare_tmpdir(plan);
 }

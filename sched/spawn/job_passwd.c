@@ -30,28 +30,40 @@ static bool copy_with_entry(const char *from, const char *to, const char *entry)
 	       dprintf(out, "%s%s\n", last == '\n' ? "" : "\n", entry) > 0;
 }
 
-/* In a child: create the namespace and put it on `fd`. */
-static bool mount_copies(int fd, const char *passwd, const char *group)
+/* Root may lack CAP_SYS_CHROOT for that. Entering also leaves a chroot, which jobs must not. */
+static bool can_be_entered(int fd)
 {
-	if (setns(fd, CLONE_NEWUSER) != 0 || unshare(CLONE_NEWNS) != 0 ||
+	struct stat before, after;
+
+	return stat("/", &before) == 0 && setns(fd, CLONE_NEWNS) == 0 && stat("/", &after) == 0 &&
+	       before.st_dev == after.st_dev && before.st_ino == after.st_ino;
+}
+
+/* In a child: create the namespace and put it on `fd`. */
+static bool mount_copies(int fd, int user_namespace_fd, const char *passwd, const char *group)
+{
+	if (user_namespace_fd >= 0 && setns(user_namespace_fd, CLONE_NEWUSER) != 0)
+		return false;
+	if (unshare(CLONE_NEWNS) != 0 || mount(NULL, "/", NULL, MS_REC | MS_SLAVE, NULL) != 0 ||
 	    mount(passwd, "/etc/passwd", NULL, MS_BIND, NULL) != 0 ||
 	    mount(group, "/etc/group", NULL, MS_BIND, NULL) != 0)
 		return false;
 	AUTO_FD own_fd = open("/proc/self/ns/mnt", O_RDONLY | O_CLOEXEC);
-	if (own_fd < 0)
+
+	if (own_fd < 0 || !can_be_entered(own_fd))
 		return false;
 	return dup3(own_fd, fd, O_CLOEXEC) >= 0;
 }
 
 static int create_namespace(int user_namespace_fd, const char *passwd, const char *group)
 {
-	int status, fd = fcntl(user_namespace_fd, F_DUPFD_CLOEXEC, 0);
+	int status, fd = open("/dev/null", O_RDONLY | O_CLOEXEC); /* reserves the number */
 
 	if (fd < 0)
 		return -1;
 	const pid_t pid = job_namespace_fork();
 	if (pid == 0)
-		_exit(mount_copies(fd, passwd, group) ? 0 : 1);
+		_exit(mount_copies(fd, user_namespace_fd, passwd, group) ? 0 : 1);
 	if (pid > 0 && waitpid(pid, &status, 0) == pid && status == 0)
 		return fd;
 	close(fd);

@@ -8,6 +8,7 @@
 #include "sched/spawn/exec.h"
 #include "sched/spawn/files_helper.h"
 #include "sched/spawn/gpu_numbers.h"
+#include "sched/spawn/job_mounts.h"
 #include "sched/spawn/rlimits.h"
 
 #define ENV_MAX (ARGV_MAX + 64u)
@@ -21,7 +22,9 @@ enum stage { STAGE_SETUP, STAGE_CHDIR, STAGE_EXEC };
  * share memory. */
 struct child_status {
 	_Atomic int32_t pid;
-	int errnum; /* 0: no failure */
+	_Atomic int32_t relay_pid; /* of the process that enters the sandbox for the child */
+	int32_t inner_pid;         /* as the child sees it */
+	int errnum;                /* 0: no failure */
 	enum stage stage;
 	const char *call, *path; /* these pointers are also valid in the parent */
 	struct interpreter_fault interpreter;
@@ -53,11 +56,16 @@ struct launch_plan {
 	char image_cache[KEEPER_TEXT_MAX + 48];     /* an entry of the environment */
 	char pack_variable[32 + DOWNLOAD_TEXT_MAX]; /* likewise */
 	bool switches_user;                         /* the job's uid differs from the keeper's */
-	bool isolated;          /* the child itself takes over its pipes, secrets and workdir */
-	bool takes_workdir;     /* isolated, and the workdir may not be the job user's yet */
-	bool adopts_workdir;    /* see workdir_adopt.h */
-	int user_namespace_fd;  /* borrowed; -1: none */
-	int mount_namespace_fd; /* -1: none */
+	bool isolated;           /* the child itself takes over its pipes, secrets and workdir */
+	bool takes_workdir;      /* isolated, and the workdir may not be the job user's yet */
+	bool adopts_workdir;     /* see workdir_adopt.h */
+	int user_namespace_fd;   /* borrowed; -1: none */
+	int mount_namespace_fd;  /* -1: none */
+	struct sandbox *sandbox; /* acquired, or NULL; `isolated` is then false */
+	struct job_mounts mounts;
+	const char **indirect_argv;       /* owned; if not NULL, witan-image executes the command */
+	uid_t cache_uid;                  /* names its image cache */
+	char program_directory[PATH_MAX]; /* for a sandbox */
 	char directory[KEEPER_TEXT_MAX + 8]; /* the job's working directory */
 	/* If isolated: the guard of the temporary directory, and that itself; else "". */
 	char tmpdir_guard[KEEPER_TEXT_MAX], tmpdir[KEEPER_TEXT_MAX + 8];

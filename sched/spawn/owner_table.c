@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <poll.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,6 +14,7 @@
 
 #include "core/base/bytes.h"
 #include "core/base/must.h"
+#include "core/os/fd.h"
 #include "sched/spawn/job_passwd.h"
 
 /* Each cached owner holds a mount namespace. A miss costs about one more spawn. */
@@ -24,7 +26,7 @@ struct cached_owner {
 	char name[NAME_MAX_LEN + 1]; /* "": unused */
 	uid_t uid;
 	int mount_fd;
-	uint64_t accounts_version;
+	uint64_t version; /* of the account files and mounts that `mount_fd` has */
 };
 
 struct owner_table {
@@ -32,6 +34,8 @@ struct owner_table {
 	char directory[KEEPER_TEXT_MAX + sizeof(OWNER_DIRECTORY)];
 	struct cached_owner cache[CACHE_SIZE];
 	uint32_t next_victim;
+	int mountinfo_fd;
+	uint64_t mount_changes;
 };
 
 struct owner_table *owner_table_open(const struct job_namespace *ns, const char *data_dir)
@@ -39,6 +43,7 @@ struct owner_table *owner_table_open(const struct job_namespace *ns, const char 
 	struct owner_table *table = must_calloc(1, sizeof(*table));
 
 	table->ns = ns;
+	table->mountinfo_fd = open("/proc/self/mountinfo", O_RDONLY | O_CLOEXEC);
 	snprintf(table->directory, sizeof(table->directory), "%s/" OWNER_DIRECTORY, data_dir);
 	return table;
 }
@@ -52,8 +57,11 @@ static void release_mounts(struct cached_owner *owner)
 
 void owner_table_close(struct owner_table *table)
 {
-	for (uint32_t i = 0; table != NULL && i < CACHE_SIZE; i++)
+	if (table == NULL)
+		return;
+	for (uint32_t i = 0; i < CACHE_SIZE; i++)
 		release_mounts(&table->cache[i]);
+	fd_close(table->mountinfo_fd);
 	free(table);
 }
 
@@ -64,8 +72,8 @@ static bool is_claimed_by(const char *path, const char *owner)
 	return readlink(path, target, sizeof(target) - 1) > 0 && strcmp(target, owner) == 0;
 }
 
-static bool claim_uid(const struct owner_table *table, const char *owner, uid_t *uid,
-		      struct os_error *error)
+bool owner_table_claim(const struct owner_table *table, const char *owner, uid_t *uid,
+		       struct os_error *error)
 {
 	const uint32_t count = table->ns->uid_count - 1;
 	uint8_t hash[crypto_generichash_BYTES_MIN];
@@ -94,7 +102,7 @@ static struct cached_owner *find_or_claim(struct owner_table *table, const char 
 	for (uint32_t i = 0; i < CACHE_SIZE; i++)
 		if (strcmp(table->cache[i].name, name) == 0)
 			return &table->cache[i];
-	if (!claim_uid(table, name, &uid, error))
+	if (!owner_table_claim(table, name, &uid, error))
 		return NULL;
 	struct cached_owner *owner = &table->cache[table->next_victim++ % CACHE_SIZE];
 	release_mounts(owner);
@@ -112,16 +120,27 @@ static uint64_t change_time_ns(const char *path)
 		       : 0;
 }
 
-/* Replacing an account file, as useradd does, removes the mount on it in all namespaces. */
-static void refresh_mounts(const struct owner_table *table, struct cached_owner *owner,
+static uint64_t count_mount_changes(struct owner_table *table)
+{
+	struct pollfd change = {.fd = table->mountinfo_fd, .events = POLLPRI};
+
+	if (poll(&change, 1, 0) > 0)
+		table->mount_changes++;
+	return table->mount_changes;
+}
+
+/* Replacing an account file, as useradd does, removes the mount on it in all namespaces. A new mount of
+ * the machine reaches them only if its parent is shared, which is not the default without systemd. */
+static void refresh_mounts(struct owner_table *table, struct cached_owner *owner,
 			   const struct job_user *user)
 {
-	const uint64_t version = change_time_ns("/etc/passwd") + change_time_ns("/etc/group");
+	const uint64_t version = change_time_ns("/etc/passwd") + change_time_ns("/etc/group") +
+				 count_mount_changes(table);
 
-	if (version == owner->accounts_version)
+	if (version == owner->version)
 		return;
 	release_mounts(owner);
-	owner->accounts_version = version;
+	owner->version = version;
 	owner->mount_fd = job_passwd_open_namespace(table->ns->fd, user, table->directory);
 }
 
@@ -139,16 +158,22 @@ static void fill_user(const struct job_namespace *ns, const char *owner, uid_t u
 	memcpy(user->groups, ns->groups, sizeof(ns->groups));
 }
 
+bool owner_table_is_usable(const struct owner_table *table, struct os_error *error)
+{
+	if (table->ns->error.text[0] == '\0')
+		return true;
+	*error = table->ns->error;
+	errno = EPERM;
+	return false;
+}
+
 bool owner_table_resolve(struct owner_table *table, const char *owner, struct job_user *user,
 			 int *mount_fd, struct os_error *error)
 {
 	must(owner[0] != '\0');
 	*mount_fd = -1;
-	if (table->ns->error.text[0] != '\0') {
-		*error = table->ns->error;
-		errno = EPERM;
+	if (!owner_table_is_usable(table, error))
 		return false;
-	}
 	if (strcmp(owner, OWNER_TRIAL) == 0) {
 		fill_user(table->ns, owner, table->ns->first_uid, user);
 		return true;
@@ -157,8 +182,7 @@ bool owner_table_resolve(struct owner_table *table, const char *owner, struct jo
 	if (cached == NULL)
 		return false;
 	fill_user(table->ns, owner, cached->uid, user);
-	if (table->ns->fd >= 0)
-		refresh_mounts(table, cached, user);
+	refresh_mounts(table, cached, user);
 	if (cached->mount_fd >= 0)
 		*mount_fd = fcntl(cached->mount_fd, F_DUPFD_CLOEXEC, 0);
 	return true;

@@ -17,6 +17,11 @@ struct owner_table;
 /* Borrows `ns`. */
 struct owner_table *owner_table_open(const struct job_namespace *ns, const char *data_dir);
 void owner_table_close(struct owner_table *table);
+/* False if the keeper's start has failed in a way that rules isolation out. */
+bool owner_table_is_usable(const struct owner_table *table, struct os_error *error);
+/* Find or claim only the owner's uid. */
+bool owner_table_claim(const struct owner_table *table, const char *owner, uid_t *uid,
+		       struct os_error *error);
 /* Find or claim the owner's identity. `mount_fd` receives its namespace of job_passwd.h, which the
  * caller closes, or -1. False, with errno, on failure. */
 bool owner_table_resolve(struct owner_table *table, const char *owner, struct job_user *user,

@@ -91,6 +91,21 @@ enum err batch_reader_next(struct batch_reader *r, struct bytes *key, struct byt
 	return unpack_err(&u);
 }
 
+bool batch_find(const struct batch *b, struct bytes key, struct bytes *value)
+{
+	struct batch_reader r = {.remaining = buffer_bytes(&b->ops), .count = b->count};
+	struct bytes written_key, written_value;
+	bool is_delete, is_found = false;
+
+	while (batch_reader_next(&r, &written_key, &written_value, &is_delete) == OK) {
+		if (bytes_equal(written_key, key)) {
+			*value = written_value;
+			is_found = true;
+		}
+	}
+	return is_found;
+}
+
 enum err batch_validate(struct bytes encoded, size_t *growth)
 {
 	struct batch_reader r;

@@ -20,6 +20,8 @@ MUST_USE enum err batch_put(struct batch *b, struct bytes key, struct bytes valu
 MUST_USE enum err batch_delete(struct batch *b, struct bytes key);
 /* Append the encoded batch to `out`. Fails with ERR_TOO_BIG above BATCH_MAX, or with ERR_FULL. */
 MUST_USE enum err batch_encode(const struct batch *b, uint64_t timestamp_us, struct buffer *out);
+/* Whether the batch writes `key`. Sets the last value, which borrows from it and is empty for a delete. */
+bool batch_find(const struct batch *b, struct bytes key, struct bytes *value);
 
 struct batch_reader {
 	struct bytes remaining;

@@ -38,7 +38,10 @@
 #define SCHEMA_SPARE_COPIES     10u /* needed results get a copy that yields to uploads */
 #define SCHEMA_OUTPUT_COPIES    10u /* output has copies on the schedulers */
 #define SCHEMA_DIRECTORIES      10u /* packing jobs, and directories that stay as cache */
+#define SCHEMA_POLICY           10u /* the store holds the cluster's policy */
 #define SCHEMA_TOKEN_SPONSORS   10u /* a token names the user whose removal revokes it */
+#define SCHEMA_SPARES           10u /* an invite for any role counts the machines that may schedule */
+#define SCHEMA_ALWAYS           10u /* jobs with `always`, `lease` or `check`, and the record `fence` */
 
 /* The first release that supports `version`, which is at least SCHEMA_OLDEST. */
 const char *schema_version_release(uint32_t version);

@@ -119,8 +119,10 @@ struct store_quorum {
 struct store_missing {
 	char needed[STORE_NAMES_MAX]; /* for display, such as "1 of b, c" */
 	/* The arguments for confirm-loss. Empty while that would be refused, because one of these
-	 * voters still runs. */
+	 * voters still runs, or because of `ahead`. */
 	char lost[STORE_NAMES_MAX];
+	/* A running node whose entries confirm-loss on this one may drop, or "". */
+	char ahead[NAME_MAX_LEN + 1];
 };
 
 struct store_description {

@@ -20,14 +20,15 @@
 #include "core/os/fd.h"
 #include "core/proto/rpc.h"
 #include "sched/image/id_filter.h"
-#include "sched/os/interpreter.h"
-#include "sched/os/loader_variables.h"
+#include "sched/os/isolated_view.h"
 #include "sched/os/procfs.h"
 #include "sched/os/supervisor_status.h"
 #include "sched/proto/exec/slurm_job.h"
 #include "sched/proto/results/save_failure.h"
 #include "sched/report/report.h"
 #include "sched/supervisor/descendants.h"
+#include "sched/supervisor/job_check.h"
+#include "sched/supervisor/program.h"
 
 /* If the preparation took long, the command still gets this time to install its handler. */
 #define EARLIEST_WARNING_MS 1000u
@@ -42,50 +43,12 @@ struct command {
 	uint64_t warned_ms; /* when the last warning was sent; 0: never */
 	bool has_exited, was_terminated;
 	struct input_feed input;
+	struct job_check check;
 };
 
 static uint64_t sigterm_us; /* a process has one attempt */
 
 /* --- The command's process --- */
-
-static const char *advice_for(const char *program, int errnum, bool is_in_image)
-{
-	const bool is_path = strchr(program, '/') != NULL;
-	struct stat st;
-	const bool is_here = stat(program, &st) == 0;
-	const bool is_file = is_here && S_ISREG(st.st_mode);
-
-	if (is_in_image || program[0] == '/')
-		return "";
-	if (is_path && !is_here)
-		return "; to send it with the job, use --upload";
-	if (is_path)
-		return errnum == EACCES && is_file && !(st.st_mode & S_IXUSR)
-			       ? "; run `chmod +x` on it, and submit it again"
-			       : "";
-	if (errnum != ENOENT)
-		return "";
-	return is_file ? "; to run the job's own file, put ./ before its name"
-		       : "; install it on the worker, use an --image that has it, or pass your "
-			 "PATH with --env PATH";
-}
-
-void command_exec_program(char *const *argv, bool is_in_image)
-{
-	struct interpreter_fault fault;
-
-	loader_variables_restore(argv[0]);
-	execvp(argv[0], argv);
-	const int errnum = errno;
-
-	if (interpreter_find_fault(argv[0], getenv("PATH"), &fault))
-		report("%s%s: %s", argv[0], is_in_image ? " in the image" : "",
-		       interpreter_describe(&fault).s);
-	else
-		report("%s%s: %s%s", argv[0], is_in_image ? " in the image" : "", strerror(errnum),
-		       advice_for(argv[0], errnum, is_in_image));
-	_exit(errnum == ENOENT ? 127 : 126);
-}
 
 /* Appending loses nothing when attempts, steps or both streams share a file. */
 static void redirect(int stream, const char *path)
@@ -94,8 +57,13 @@ static void redirect(int stream, const char *path)
 		return;
 	AUTO_FD fd = open(path, O_WRONLY | O_CREAT | O_APPEND | O_NOCTTY, 0666);
 
+	if (fd >= 0 && isolated_view_is_transient(path)) {
+		report(TRANSIENT_OUTPUT_FORMAT, path);
+		_exit(EXIT_RUN_FAILED);
+	}
 	if (fd < 0 || dup2(fd, stream) < 0) {
-		report("cannot open the output file %s: %s", path, strerror(errno));
+		report("cannot open the output file %s: %s%s", path, strerror(errno),
+		       isolated_view_explain(errno));
 		_exit(EXIT_RUN_FAILED);
 	}
 }
@@ -110,7 +78,7 @@ void command_exec(const struct job_plan *plan, struct attempt_image *image)
 		_exit(EXIT_RUN_FAILED);
 	if (!image && slurm_role_of_argv((const char *const *)argv) == SLURM_ROLE_SUPERVISOR)
 		supervisor_status_pass_on();
-	command_exec_program(argv, image != NULL);
+	program_exec(argv, image != NULL);
 }
 
 /* Returns when the parent has shut down its end of the socket pair `start`. */
@@ -224,6 +192,7 @@ static void reap(struct command *c)
 			c->status = status;
 		} else {
 			input_feed_note_exit(&c->input, pid, status);
+			job_check_note_exit(&c->check, pid, status);
 		}
 }
 
@@ -254,6 +223,15 @@ static int warn_command(struct command *c)
 	return deadline_warning_wait_ms(due_ms, now_ms);
 }
 
+/* A job that is being stopped, or has had its warning, may be saving its work instead of serving. */
+static void check_health(struct command *c)
+{
+	const bool is_warned = c->warned_ms != 0 && c->warned_ms >= warning_time_ms(c);
+
+	job_check_set_paused(&c->check, c->has_exited || c->was_terminated || is_warned);
+	job_check_turn(&c->check);
+}
+
 /* A shell reports its child's fatal signal as an exit code. */
 static bool has_crashed(const struct command *c)
 {
@@ -269,7 +247,7 @@ static bool has_crashed(const struct command *c)
 
 static enum stop_cause find_cause(const struct command *c)
 {
-	if (c->was_terminated)
+	if (c->was_terminated || c->check.has_failed) /* the keeper's SIGTERM follows the latter */
 		return STOP_TERMINATED;
 	/* A crash, or a kill for its memory, may have left half a checkpoint. */
 	if (has_crashed(c))
@@ -302,13 +280,15 @@ struct command_end command_run(const struct job_plan *plan, struct attempt_image
 	}
 	c.earliest_warning_ms =
 		clock_now_us() / 1000 + min_u64(plan->warn_after_ms, EARLIEST_WARNING_MS);
+	job_check_init(&c.check, plan, image);
 	while (!c.has_exited) {
 		int timeout_ms = warn_command(&c);
 		struct pollfd fds[] = {input_feed_events(&c.input, &timeout_ms),
 				       {.fd = c.signal_fd, .events = POLLIN},
-				       {.fd = switch_fd, .events = POLLIN}};
+				       {.fd = switch_fd, .events = POLLIN},
+				       job_check_events(&c.check, &timeout_ms)};
 
-		(void)poll(fds, 3, timeout_ms);
+		(void)poll(fds, 4, timeout_ms);
 		if (fds[2].revents)
 			id_filter_explain_switch(switch_fd);
 		if (!input_feed_turn(&c.input, fds[0].revents))
@@ -317,6 +297,7 @@ struct command_end command_run(const struct job_plan *plan, struct attempt_image
 			read_signals(&c);
 			reap(&c);
 		}
+		check_health(&c);
 	}
 	read_signals(&c); /* the SIGTERM that has just ended the command */
 	if (!input_feed_finish(&c.input))

@@ -1,4 +1,5 @@
-/* Starts a job's command, feeds its input, sends its warning, and finds out why it stopped. */
+/* Starts a job's command, feeds its input, sends its warning, runs its check, and finds out why it
+ * stopped. */
 #pragma once
 
 #include <sys/types.h>
@@ -19,8 +20,6 @@ struct command_end {
 	bool holds_input; /* it is incomplete, and would seem to end when this process exits */
 };
 
-/* Execute `argv`, or explain why that failed and exit as a shell would. */
-[[noreturn]] void command_exec_program(char *const *argv, bool is_in_image);
 /* Open the output files, create the container unless `image` is NULL, and become the command. */
 [[noreturn]] void command_exec(const struct job_plan *plan, struct attempt_image *image);
 /* The same in a child, until it exits. `read_stdin` may be NULL. From then on, this process is a

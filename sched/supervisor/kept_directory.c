@@ -10,17 +10,16 @@
 #include <unistd.h>
 
 #include "core/base/bytes_ops.h"
-#include "core/base/id.h"
 #include "core/base/minmax.h"
 #include "core/os/directory.h"
 #include "core/os/fd.h"
+#include "core/os/linux_compat.h"
 #include "core/os/tree_usage.h"
 #include "sched/image/upload_overlay.h"
 #include "sched/proto/exec/reserved_variables.h"
 #include "sched/proto/files/job_files.h"
+#include "sched/proto/files/kept_name.h"
 #include "sched/report/report.h"
-
-#define ATTEMPT_NAME_MAX (ID_TEXT_LEN + 32u)
 
 uint64_t kept_directory_measure(void)
 {
@@ -29,12 +28,6 @@ uint64_t kept_directory_measure(void)
 
 	tree_usage_add(fd, ".", &usage);
 	return max_u64(usage.bytes, 1);
-}
-
-static bool is_attempt_name(const char *name)
-{
-	return id_parse_start(name, &(struct id){0}) == OK &&
-	       name[ID_TEXT_LEN + strspn(name + ID_TEXT_LEN, ".0123456789")] == '\0';
 }
 
 /* Follows no link in the last component, which the job may have replaced. */
@@ -89,13 +82,13 @@ static bool report_gone(void)
 
 bool kept_directory_enter(const char *source, struct kept_directory *out)
 {
-	char attempt[ATTEMPT_NAME_MAX + 1];
+	char attempt[KEPT_NAME_MAX + 1];
 	const size_t len = strcspn(source, " ");
 
 	if (!bytes_to_string(bytes_of(source, len), attempt, sizeof(attempt)) ||
-	    !is_attempt_name(attempt))
+	    !kept_name_is_valid(attempt))
 		return report(SOURCE_VARIABLE " is malformed");
-	const bool is_shared = strchr(attempt, '.') == strrchr(attempt, '.');
+	const bool is_shared = kept_name_is_shared(attempt);
 
 	if (is_shared ? !enter_shared(attempt, out) : !enter_private(attempt, out))
 		return errno == ENOENT ? report_gone()
@@ -105,12 +98,33 @@ bool kept_directory_enter(const char *source, struct kept_directory *out)
 	return true;
 }
 
+/* In a sandbox the directory is a mount point, whose path stays. The fourth field of its line in
+ * mountinfo has the path on the disk. That ends with the directory's name and its parent's, unless one
+ * was renamed. */
+static bool mount_has_its_name(const char *path)
+{
+	const char *name = strrchr(path, '/');
+	const char *parent = memrchr(path, '/', (size_t)(name - path));
+	char *mounts = read_file_text("/proc/self/mountinfo");
+	char field_end[PATH_MAX];
+
+	snprintf(field_end, sizeof(field_end), "%s /",
+		 strcmp(name, "/" UNPACKED_DIRECTORY) == 0 ? parent : name);
+	const bool is_found = strstr(mounts, field_end) != NULL;
+
+	free(mounts);
+	return is_found;
+}
+
 /* The agent and the launcher rename a directory before they delete what it has. */
 bool kept_directory_remains(const struct kept_directory *directory)
 {
-	struct stat st;
+	struct statx st;
 
-	if (lstat(directory->path, &st) == 0 && st.st_ino == directory->st.st_ino)
-		return true;
-	return report_gone();
+	if (statx(AT_FDCWD, directory->path, AT_SYMLINK_NOFOLLOW, STATX_INO, &st) != 0 ||
+	    st.stx_ino != directory->st.st_ino)
+		return report_gone();
+	if ((st.stx_attributes & STATX_ATTR_MOUNT_ROOT) && !mount_has_its_name(directory->path))
+		return report_gone();
+	return true;
 }

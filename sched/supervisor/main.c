@@ -5,6 +5,9 @@
  *     witan-image join REFERENCE [OPTION]... -- COMMAND...     in the attempt's container
  *     witan-image resolve REFERENCE [OPTION]...     print the digest
  *     witan-image sweep DIRECTORY [low]             remove leftovers from its caches, and trim them
+ *     witan-image sandbox DATA_DIR [PATH]...        hold the namespaces of one owner's jobs
+ *     witan-image exec COMMAND...                   the first program of such a job
+ *     witan-image reap KEEPER_PID                   kill the jobs of that child if it dies
  *     witan-image check                             test the kernel */
 #include <string.h>
 #include <sys/prctl.h>
@@ -14,7 +17,12 @@
 #include "sched/image/cache.h"
 #include "sched/image/self_check.h"
 #include "sched/image/upload_overlay.h"
+#include "sched/os/reaper_protocol.h"
+#include "sched/os/sandbox_protocol.h"
 #include "sched/report/report.h"
+#include "sched/supervisor/program.h"
+#include "sched/supervisor/reaper.h"
+#include "sched/supervisor/sandbox_init.h"
 #include "sched/supervisor/supervisor.h"
 
 static int join(const struct job_plan *plan)
@@ -24,7 +32,7 @@ static int join(const struct job_plan *plan)
 	if (!plan->command[0])
 		report("missing command");
 	else if (has_image ? attempt_image_join(&plan->image) : upload_overlay_join(&plan->image))
-		command_exec_program(plan->command, has_image);
+		program_exec(plan->command, has_image);
 	return EXIT_RUN_FAILED;
 }
 
@@ -34,9 +42,15 @@ int main(int argc, char **argv)
 	const char *mode = argc > 1 ? argv[1] : "";
 
 	close(IMAGE_HELPER_FD);
+	if (strcmp(mode, SANDBOX_EXEC_MODE) == 0 && argc >= 3)
+		program_exec(argv + 2, false);
+	if (strcmp(mode, REAPER_MODE) == 0 && argc == 3)
+		return reaper_main(argv[2]);
 	prctl(PR_SET_NAME, IMAGE_HELPER);
 	if (strcmp(mode, "check") == 0)
 		self_check_exit();
+	if (strcmp(mode, SANDBOX_MODE) == 0 && argc >= 3)
+		sandbox_init_main(argv[2], argv + 3);
 	if (strcmp(mode, "sweep") == 0 && (argc == 3 || (argc == 4 && strcmp(argv[3], "low") == 0)))
 		return cache_sweep_accounts(argv[2], argc == 4) ? EXIT_OK : EXIT_ERROR;
 	if (argc >= 3 && !plan_read_arguments(&plan, argv + 2))

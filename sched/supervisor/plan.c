@@ -88,6 +88,8 @@ static bool read_option(struct job_plan *plan, const char *option, const char *v
 		plan->stdout_path = value;
 	else if (strcmp(option, "--stderr-file") == 0)
 		plan->stderr_path = value;
+	else if (strcmp(option, "--check") == 0)
+		plan->check = value;
 	else if (strcmp(option, "--input-session") == 0)
 		return read_session(value, plan);
 	else if (strcmp(option, "--mount") == 0)

@@ -28,6 +28,7 @@ struct job_plan {
 	struct image_plan image;
 	const char *stdout_path, *stderr_path; /* NULL: inherited */
 	const char *input_session; /* the id of the session with its standard input, or NULL */
+	const char *check;         /* a shell command, or NULL */
 	int warn_signal;           /* 0: no warning */
 	uint64_t started_ms, warn_after_ms; /* the former on CLOCK_BOOTTIME */
 };

@@ -214,7 +214,8 @@ void supervise(const struct job_plan *plan, const struct file_steps *files)
 		exit_like(is_damaged || lacks_room ? W_EXITCODE(0, FILES_DAMAGE_SIGNAL)
 						   : STATUS_FAILED);
 	}
-	if (!plan_has_later_steps(plan) && !plan->warn_signal && !plan->input_session)
+	if (!plan_has_later_steps(plan) && !plan->warn_signal && !plan->input_session &&
+	    !plan->check)
 		command_exec(plan, NULL);
 	if (plan->image.reference) {
 		/* This name tells `job signal` that the children are the tools of a pull. */

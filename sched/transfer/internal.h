@@ -270,7 +270,7 @@ void cache_step(struct transfer *t, const struct event *event);
 enum blob_state verify_start(struct transfer *t, const struct blob_id *id);
 /* The same for a blob that could not be read, if it is still here. */
 void verify_suspect(struct transfer *t, const struct blob_id *id);
-/* Whether the disk has failed to read the blob, which is fetched anew if that repeats. */
+/* Whether the disk has failed to read the blob, which is fetched again if that repeats. */
 bool verify_may_replace(const struct transfer *t, const struct blob_id *id);
 void verify_complete_read(struct transfer *t, const struct event *event);
 void verify_turn(struct transfer *t);

@@ -116,13 +116,9 @@ enum own_files transfer_check_own_files(struct transfer *t, uint64_t withdrawn_u
 
 bool transfer_may_hold_pinned_files(const struct transfer *t)
 {
-	/* With a director, a stored file may be pinned by a record that has not arrived yet. */
-	if (t->leader_since_us != UINT64_MAX || !is_complete(t))
-		return t->table.count > 0;
-	for (uint32_t i = 0; i < t->table.count; i++)
-		if (t->table.blobs[i].need == NEED_ACTIVE)
-			return true;
-	return false;
+	/* Any may be pinned by a record that has not arrived, or that a replica which has just started has
+	 * not applied yet. */
+	return t->table.count > 0;
 }
 
 /* --- Any scheduler fails --- */

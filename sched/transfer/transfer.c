@@ -31,6 +31,11 @@ struct transfer *transfer_open(const struct transfer_config *config, const struc
 	return t;
 }
 
+void transfer_set_shares_parts(struct transfer *t, bool shares_parts)
+{
+	t->config.shares_parts = shares_parts;
+}
+
 void transfer_close(struct transfer *t)
 {
 	if (!t)

@@ -101,6 +101,7 @@ void transfer_list_problems(const struct transfer *t, struct problem_list *list)
 
 /* Stored files may grow by this much from now on. */
 void transfer_set_disk_room(struct transfer *t, uint64_t bytes);
+void transfer_set_shares_parts(struct transfer *t, bool shares_parts);
 /* Until the next call of the above, this input is evicted only to make room for other input. */
 void transfer_keep_input(struct transfer *t, const struct job_files *files);
 

@@ -1,4 +1,4 @@
-/* Hashes stored blobs again, and deletes the damaged ones so that they are fetched anew. This is
+/* Hashes stored blobs again, and deletes the damaged ones so that they are fetched again. This is
  * the only time that a node hashes the body of a stored pack. It also loads a root, which takes one read. */
 #include <stdlib.h>
 

@@ -10,6 +10,7 @@
 #include "sched/worker/internal.h"
 #include "sched/worker/needed_output.h"
 #include "sched/worker/needed_results.h"
+#include "sched/worker/own_leases.h"
 #include "sched/worker/reader_holds.h"
 
 #define REPORT_RETRY_US UINT64_C(2000000) /* until a final report is acknowledged */
@@ -109,14 +110,20 @@ static uint32_t count_resolvers(const struct worker *w, struct id job)
 	return count;
 }
 
+static bool has_free_slot(const struct worker *w, struct id job)
+{
+	const uint32_t used = spool_used_slots(&w->spool) - own_leases_count_always(w);
+
+	return used < w->slots || used - count_resolvers(w, job) < w->slots;
+}
+
 /* Why the worker cannot take more work now, or NULL. A job that continues in its workdir here is
  * admitted even when new jobs are not. */
 static const char *capacity_refusal(const struct worker *w, const struct assignment *assignment)
 {
 	if (!w->accepting && (assignment->run == 0 || assignment->creates_workdir))
 		return "the worker is not accepting new jobs";
-	if (spool_used_slots(&w->spool) >= w->slots &&
-	    spool_used_slots(&w->spool) - count_resolvers(w, assignment->attempt.job) >= w->slots)
+	if (!assignment->own_lease.is_always && !has_free_slot(w, assignment->attempt.job))
 		return "no free slot";
 	if (spool_held_count(&w->spool) >= SLOTS_MAX)
 		return "too many results are not yet acknowledged";
@@ -135,6 +142,8 @@ static const char *job_refusal(const struct worker *w, const struct assignment *
 		return "cannot switch user: the worker does not run as root";
 	if (w->keeper_is_outdated)
 		return NULL; /* its successor's capabilities decide, before the start */
+	if (assignment->own_lease.ms > 0 && !(w->capabilities & EXEC_CAP_OWN_LEASE))
+		return "the worker " LACKS_OWN_LEASE;
 	return exec_options_reject_reason(&assignment->options, worker_offered_capabilities(w));
 }
 
@@ -232,6 +241,8 @@ static void accept_assignment(struct worker *w, struct spool_entry *entry,
 	entry->ignores_full_disk =
 		assignment->is_admin_exec || (assignment->run != 0 && !assignment->creates_workdir);
 	entry->accepted_us = w->now_us;
+	entry->own_lease = assignment->own_lease;
+	own_leases_add(w, entry);
 	session_inventory_changed(&w->session);
 	store_assignment(entry, assignment, packed);
 	if (write_first)
@@ -751,6 +762,11 @@ static void start_attempt(struct worker *w, struct spool_entry *entry, uint64_t 
 			attempt_give_back(w, entry, KEEPER_OUTDATED_REASON, outbox);
 		return;
 	}
+	/* The keeper may have changed since the acceptance. This one would let it outlast its lease. */
+	if (entry->own_lease.ms > 0 && !(w->capabilities & EXEC_CAP_OWN_LEASE)) {
+		attempt_give_back(w, entry, "the worker " LACKS_OWN_LEASE, outbox);
+		return;
+	}
 	if (job_files_any(&entry->input) && !entry->has_input && !early_start_is_due(entry))
 		return;
 	if (!entry->noop && full_disk_reason(w) && !entry->ignores_full_disk) {
@@ -798,7 +814,8 @@ static void advance_attempt(struct worker *w, struct spool_entry *entry, uint64_
 			attempt_give_back(w, entry, "its agent was restarting", outbox);
 		else if (spool_entry_is_unstarted(entry) && keeper_client_is_ready(w) &&
 			 w->now_us >= entry->next_spawn_us &&
-			 session_has_lease(&w->session, w->now_us))
+			 session_has_lease(&w->session, w->now_us) &&
+			 own_leases_allow_start(w, entry))
 			start_attempt(w, entry, wall_us, outbox);
 		if (entry->state == SPOOL_ACCEPTED && spool_entry_is_unstarted(entry) &&
 		    !entry->assignment_written)

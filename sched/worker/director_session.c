@@ -16,6 +16,8 @@
 #define ATTACH_BACKOFF_MAX 2u
 /* A renewal that is only on its way is not overdue. */
 #define RENEWAL_DELAY_US UINT64_C(1000000)
+/* Lets the worker's own store elect a director, before a second store may take the worker. */
+#define OTHER_STORE_DELAY_US UINT64_C(5000000)
 
 static void schedule_attach(struct director_session *s, uint64_t now_us)
 {
@@ -34,6 +36,7 @@ void session_init(struct director_session *s, struct id self, bool is_scheduler,
 				       .next_attach_us = now_us,
 				       .next_lease_request_us = UINT64_MAX,
 				       .started_us = now_us,
+				       .detached_us = now_us,
 				       /* exceeds the serials of earlier agents */
 				       .last_serial = now_us};
 	rng_init(&s->rng, seed);
@@ -69,8 +72,10 @@ static struct session_peer *add_peer(struct director_session *s, struct id id, b
 	return found;
 }
 
-static void clear_attached(struct director_session *s)
+static void clear_attached(struct director_session *s, uint64_t now_us)
 {
+	if (s->attached)
+		s->detached_us = now_us;
 	s->attached = false;
 	s->next_lease_request_us = UINT64_MAX;
 }
@@ -81,7 +86,7 @@ void session_detach(struct director_session *s, uint64_t now_us)
 {
 	for (uint32_t i = 0; i < SESSION_PEERS_MAX && s->attached; i++)
 		s->peers[i].attach_sent_us = 0;
-	clear_attached(s);
+	clear_attached(s, now_us);
 	s->attach_rounds = 0;
 	if (s->next_attach_us == UINT64_MAX)
 		schedule_attach(s, now_us);
@@ -128,23 +133,27 @@ bool session_handle_link_down(struct director_session *s, const struct peer *pee
 }
 
 /* Whether a director with this fence is acceptable (invariant 2). */
-static bool may_follow(const struct director_session *s, struct fence fence, bool holds_attempts)
+static bool may_follow(const struct director_session *s, struct fence fence, bool holds_attempts,
+		       uint64_t now_us)
 {
 	if (id_is_none(s->highest_fence.store))
 		return true;
-	if (!id_equal(s->highest_fence.store, fence.store))
-		return !holds_attempts || id_equal(s->highest_fence.store, s->retired_store);
-	return epoch_cmp(fence.epoch, s->highest_fence.epoch) >= 0;
+	if (id_equal(s->highest_fence.store, fence.store))
+		return epoch_cmp(fence.epoch, s->highest_fence.epoch) >= 0;
+	if (id_equal(s->highest_fence.store, s->retired_store))
+		return true;
+	return !holds_attempts && !s->attached && now_us >= s->detached_us + OTHER_STORE_DELAY_US;
 }
 
 bool session_handle_announce(struct director_session *s, const struct peer *from,
-			     struct fence fence, bool holds_attempts, struct peer *out)
+			     struct fence fence, bool holds_attempts, uint64_t now_us,
+			     struct peer *out)
 {
-	if (!may_follow(s, fence, holds_attempts))
+	if (!may_follow(s, fence, holds_attempts, now_us))
 		return false;
 	if (s->attached && id_equal(s->director.id, from->id) &&
 	    epoch_cmp(fence.epoch, s->highest_fence.epoch) == 0)
-		clear_attached(s); /* the director has dropped our session */
+		clear_attached(s, now_us); /* the director has dropped our session */
 	struct session_peer *scheduler = find_peer(s, from->id);
 	if (scheduler == NULL)
 		scheduler = add_peer(s, from->id, true);
@@ -186,7 +195,7 @@ enum session_attach_result session_handle_attach_response(struct director_sessio
 			s->was_rejected_by_other_store = true;
 		return SESSION_REFUSED;
 	}
-	if (!may_follow(s, response->fence, holds_attempts))
+	if (!may_follow(s, response->fence, holds_attempts, now_us))
 		return SESSION_IGNORED;
 	if (s->attached && id_equal(s->highest_fence.store, response->fence.store) &&
 	    epoch_cmp(response->fence.epoch, s->highest_fence.epoch) == 0)
@@ -213,7 +222,8 @@ enum session_attach_result session_handle_attach_response(struct director_sessio
 }
 
 bool session_handle_query_response(struct director_session *s, const struct peer *from,
-				   const struct attach_response *response, bool holds_attempts)
+				   const struct attach_response *response, bool holds_attempts,
+				   uint64_t now_us)
 {
 	struct session_peer *scheduler = find_peer(s, from->id);
 
@@ -221,7 +231,7 @@ bool session_handle_query_response(struct director_session *s, const struct peer
 		return false;
 	scheduler->attach_sent_us = 0;
 	return scheduler->inventory_version == s->inventory_version &&
-	       may_follow(s, response->fence, holds_attempts);
+	       may_follow(s, response->fence, holds_attempts, now_us);
 }
 
 bool session_is_current(const struct director_session *s, const struct peer *from,
@@ -307,7 +317,7 @@ uint64_t session_begin_attach(struct director_session *s, const struct peer *to,
 	struct session_peer *scheduler = find_peer(s, to->id);
 
 	must(scheduler != NULL);
-	clear_attached(s);
+	clear_attached(s, now_us);
 	scheduler->attach_sent_us = now_us > 0 ? now_us : 1;
 	scheduler->inventory_version = s->inventory_version;
 	scheduler->serial = ++s->last_serial;
@@ -318,7 +328,11 @@ uint64_t session_begin_attach(struct director_session *s, const struct peer *to,
 
 static uint64_t renewal_interval_us(const struct director_session *s)
 {
-	return (uint64_t)s->lease_ms * 1000 / 5;
+	const uint64_t interval_us = (uint64_t)s->lease_ms * 1000 / 5;
+
+	if (s->own_lease_ms == 0)
+		return interval_us;
+	return min_u64(interval_us, own_lease_renewal_us(s->own_lease_ms));
 }
 
 bool session_take_lease_request(struct director_session *s, uint64_t now_us)

@@ -17,8 +17,8 @@
  * Invariants:
  *  1. The worker is attached to at most one director, and accepts its messages only under the
  *     fence with which it attached.
- *  2. The highest epoch never decreases. The worker switches to another store only if it holds no
- *     attempts or its store was retired.
+ *  2. The highest epoch never decreases. The worker switches to another store only if its own was
+ *     retired, or if it holds no attempts and has been detached for longer than a failover takes.
  *  3. A lease expires lease_ms after the request was sent, not after the grant arrived. */
 #pragma once
 
@@ -50,6 +50,7 @@ struct director_session {
 	struct id retired_store;
 	/* Current director */
 	bool attached;
+	uint64_t detached_us; /* when it last ceased to be attached, or the agent's start */
 	struct peer director;
 	/* of the accepted ATTACH; assignments must match it */
 	uint64_t accepted_serial;
@@ -62,6 +63,7 @@ struct director_session {
 	bool was_rejected_by_other_store; /* since the worker last attached */
 	/* Lease */
 	uint32_t lease_ms;
+	uint32_t own_lease_ms;          /* the shortest of any attempt, or 0; see own_leases.h */
 	uint64_t next_lease_request_us; /* UINT64_MAX: not scheduled */
 	uint64_t last_answer_us;        /* last attach response or lease grant, or 0 */
 	uint64_t last_contact_us;       /* the same, but a backoff advances it */
@@ -81,7 +83,8 @@ void session_handle_member(struct director_session *s, const struct notification
 bool session_handle_link_down(struct director_session *s, const struct peer *peer, uint64_t now_us);
 /* Returns true if the caller must now send ATTACH to `out`. */
 bool session_handle_announce(struct director_session *s, const struct peer *from,
-			     struct fence fence, bool holds_attempts, struct peer *out);
+			     struct fence fence, bool holds_attempts, uint64_t now_us,
+			     struct peer *out);
 
 enum session_attach_result {
 	SESSION_IGNORED, /* unsolicited or stale */
@@ -97,7 +100,8 @@ enum session_attach_result session_handle_attach_response(struct director_sessio
 /* For an ATTACH with `lacks_keeper`, which never attaches. Returns whether the response is to the
  * latest request, and from a director that the worker could follow. */
 bool session_handle_query_response(struct director_session *s, const struct peer *from,
-				   const struct attach_response *response, bool holds_attempts);
+				   const struct attach_response *response, bool holds_attempts,
+				   uint64_t now_us);
 /* Whether a message comes from the attached director and carries its fence. */
 bool session_is_current(const struct director_session *s, const struct peer *from,
 			struct fence fence);

@@ -86,6 +86,7 @@ struct worker {
 	char name[NAME_MAX_LEN + 1]; /* passed to jobs as WITAN_NODE_NAME */
 	char shared_settings[SHARED_SETTINGS_MAX];
 	bool accepting;
+	bool gives_up_always; /* see own_leases.h */
 	bool slots_withdrawn;
 	bool joins_drained;
 	uint32_t kill_after_ms;
@@ -271,7 +272,8 @@ MUST_USE enum err workdirs_load(struct worker *w, const struct disk_reader *disk
 /* Why the step cannot continue its job here, or NULL. */
 const char *workdirs_refusal(const struct worker *w, const struct assignment *assignment);
 /* Record that a step is starting in this workdir. The keeper creates the directory. */
-void workdirs_mark_used(struct worker *w, struct id job, uint32_t run);
+void workdirs_mark_used(struct worker *w, struct id job, uint32_t run, bool is_isolated,
+			struct outbox *outbox);
 /* Call when an attempt of the job has moved beyond SPOOL_CLOSING. */
 void workdirs_step_ended(struct worker *w, struct id job);
 /* Remove the unused workdirs that the acknowledgement releases. */

@@ -24,10 +24,16 @@ static bool is_for_supervisor(const struct exec_options *options, struct bytes e
 	       options->supervision.overlays_upload && options->files.upload.size > 0;
 }
 
+static bool is_fence(const struct assignment *assignment, struct bytes entry)
+{
+	return assignment->own_lease.is_always &&
+	       bytes_has_prefix(entry, BYTES(FENCE_VARIABLE "="));
+}
+
 /* Encode the assignment's variables, except those that the worker sets, and return their number.
  * With `p` NULL, only count. If `found` is given, set it when an entry starts with `name`. */
 static uint32_t encode_job_env(struct pack *p, const struct assignment *assignment,
-			       const char *name, bool *found)
+			       bool drops_packing_source, const char *name, bool *found)
 {
 	struct unpack u;
 	uint32_t encoded = 0;
@@ -36,7 +42,10 @@ static uint32_t encode_job_env(struct pack *p, const struct assignment *assignme
 	for (uint32_t i = 0; i < count; i++) {
 		struct bytes entry = unpack_text(&u, JOB_TEXT_MAX);
 
-		if (variable_is_reserved(entry) && !is_for_supervisor(&assignment->options, entry))
+		if (variable_is_reserved(entry) &&
+		    !is_for_supervisor(&assignment->options, entry) && !is_fence(assignment, entry))
+			continue;
+		if (drops_packing_source && bytes_has_prefix(entry, BYTES(SOURCE_VARIABLE "=")))
 			continue;
 		if ((bytes_has_prefix(entry, bytes_str(GPU_VARIABLE)) ||
 		     bytes_has_prefix(entry, bytes_str(AMD_GPU_VARIABLE))) &&
@@ -76,7 +85,7 @@ static void env_add_default(struct worker_env *added, const struct assignment *a
 {
 	bool found = false;
 
-	encode_job_env(NULL, assignment, name, &found);
+	encode_job_env(NULL, assignment, false, name, &found);
 	if (!found)
 		env_add(added, "%s%s", name, value);
 }
@@ -183,17 +192,17 @@ void job_environment_build(const struct job_host *host, const struct assignment 
 	add_gpu_defaults(&added, host, assignment);
 	for (uint32_t i = 0; i < secret_count; i++)
 		env_add(&added, "WITAN_SECRET_%s=/dev/fd/%u", secrets[i].name, SECRET_FIRST_FD + i);
-	struct pack p =
-		pack_message(out, added.count + 3 * has_files +
-					  (assignment->options.files.checkpoint.path.len > 0) +
-					  device_env_encode(NULL, &assignment->resources,
-							    host->gpus, host->numbers_gpus) +
-					  encode_job_env(NULL, assignment, NULL, NULL));
+	struct pack p = pack_message(
+		out,
+		added.count + 3 * has_files + (assignment->options.files.checkpoint.path.len > 0) +
+			device_env_encode(NULL, &assignment->resources, host->gpus,
+					  host->numbers_gpus) +
+			encode_job_env(NULL, assignment, host->drops_packing_source, NULL, NULL));
 	for (uint32_t i = 0; i < added.count; i++)
 		pack_str(&p, added.entries[i]);
 	if (has_files)
 		encode_files_variable(&p, assignment);
 	device_env_encode(&p, &assignment->resources, host->gpus, host->numbers_gpus);
-	encode_job_env(&p, assignment, NULL, NULL);
+	encode_job_env(&p, assignment, host->drops_packing_source, NULL, NULL);
 	must(pack_err(&p) == OK);
 }

@@ -14,7 +14,8 @@ struct job_host {
 	uint64_t image_cache_max;
 	uint32_t kill_after_ms; /* that applies to the job here; a launcher's assignment lacks it */
 	bool has_gpus;
-	const char *tmpdir;          /* the attempt's own, or NULL */
+	bool drops_packing_source; /* SOURCE_VARIABLE is the submitter's, and not the director's */
+	const char *tmpdir;        /* the attempt's own, or NULL */
 	const struct gpu_list *gpus; /* NULL unless they were detected */
 	bool numbers_gpus; /* set GPU_IDS_VARIABLE, on which sched/spawn/gpu_numbers.h acts */
 };

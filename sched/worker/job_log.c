@@ -30,6 +30,8 @@ static const char *cause_name(const struct spool_entry *entry)
 		return "preempted";
 	case END_REASON_SHORTAGE:
 		return "shortage";
+	case END_REASON_CHECK_FAILED:
+		return "check_failed";
 	default:
 		break;
 	}

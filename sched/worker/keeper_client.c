@@ -14,6 +14,7 @@
 #include "sched/worker/device_env.h"
 #include "sched/worker/internal.h"
 #include "sched/worker/job_environment.h"
+#include "sched/worker/own_leases.h"
 
 #define LIST_RETRY_US     UINT64_C(2000000)
 #define INHERITED_IDLE_US UINT64_C(1000000)
@@ -21,8 +22,10 @@
 #define EXIT_WAIT_US      UINT64_C(100000)   /* for the old keeper to exit and remove its socket */
 #define BACKOFF_MIN_US    50000u
 #define BACKOFF_MAX_US    6400000u
-#define SPAWN_RETRY_US    UINT64_C(500000)
-#define REFUSALS_MAX      3u /* then another worker may try */
+/* For a dead keeper's lock and listener to go. */
+#define KEEPER_EXIT_US 10000u
+#define SPAWN_RETRY_US UINT64_C(500000)
+#define REFUSALS_MAX   3u /* then another worker may try */
 
 static void send_to_keeper(const struct keeper_message *message, struct outbox *outbox)
 {
@@ -123,7 +126,7 @@ static bool update_self_test(struct worker *w, struct outbox *outbox)
 			   self_test_result_name(test->result), test->detail);
 	if (!w->keeper_is_outdated)
 		isolation_log(&w->isolation, outbox);
-	return changed;
+	return isolation_update_limit(&w->isolation) || changed;
 }
 
 /* The last ATTACH is out of date, whether or not it has been answered. */
@@ -257,6 +260,7 @@ static struct job_host host_of(const struct worker *w, const struct assignment *
 		.home = "",
 		.lang = "C.UTF-8",
 		.socket = w->socket,
+		.drops_packing_source = !assignment->is_admin_exec,
 		.image_cache_max = w->image_cache_max,
 		.kill_after_ms = assignment->kill_after_ms > 0 ? assignment->kill_after_ms
 							       : w->kill_after_ms,
@@ -349,6 +353,28 @@ static uint32_t min_grace_ms(const struct assignment *assignment)
 	return role == SLURM_ROLE_NONE ? 0 : SLURM_GRACE_MS;
 }
 
+/* Steps stay isolated after their owner's login is linked, or they would lose their workdir. If the
+ * keeper can no longer isolate them, that loss is better than a wait that the director cannot explain. */
+static bool must_isolate(const struct worker *w, const struct assignment *assignment)
+{
+	const struct workdir *workdir =
+		workdir_table_find(&w->workdirs, assignment->attempt.job, assignment->run);
+
+	if (workdir && workdir->is_isolated && assignment->ticket.len == 0 &&
+	    !isolation_obstacle(&w->isolation))
+		return true;
+	return isolation_is_needed(&w->isolation, assignment);
+}
+
+/* A session is treated like the attempt that it joins. */
+static bool is_spawn_isolated(const struct worker *w, const struct spool_entry *entry,
+			      const struct assignment *assignment)
+{
+	if (entry->spawned_as == SPAWN_UNKNOWN || assignment->ticket.len > 0)
+		return must_isolate(w, assignment);
+	return entry->spawned_as == SPAWN_ISOLATED;
+}
+
 static void send_spawn(struct worker *w, const struct spool_entry *entry,
 		       const struct assignment *assignment, struct outbox *outbox)
 {
@@ -362,11 +388,14 @@ static void send_spawn(struct worker *w, const struct spool_entry *entry,
 		assignment->directory[0] == '\0' ? workdir.s : assignment->directory;
 	bool create_workdir = assignment->directory[0] == '\0';
 	const bool has_image = assignment->options.image.reference[0];
+	const bool is_isolated = is_spawn_isolated(w, entry, assignment);
 	struct job_host host = host_of(w, assignment);
 	struct path tmpdir;
 	AUTO_BUFFER env = BUFFER_INIT(KEEPER_FRAME_MAX);
 
-	if (has_image ? w->tmpdirs.are_wanted : entry->has_tmpdir) {
+	if (is_isolated)
+		host.socket = NULL;
+	if (w->tmpdirs.are_wanted && (has_image || entry->has_tmpdir)) {
 		tmpdir = absolute_path(w, tmpdir_path(entry->attempt));
 		host.tmpdir = tmpdir.s;
 	}
@@ -380,6 +409,7 @@ static void send_spawn(struct worker *w, const struct spool_entry *entry,
 				  entry->timeout_ms ? entry->timeout_ms : assignment->timeout_ms,
 			  .max_output = max_output_of(w, assignment),
 			  .spool_max = w->spool_max,
+			  .own_lease = assignment->own_lease,
 			  .argv = assignment->command,
 			  .env = buffer_bytes(&env),
 			  .directory = directory,
@@ -407,7 +437,8 @@ static void send_spawn(struct worker *w, const struct spool_entry *entry,
 	}
 	if (entry->has_tmpdir && assignment->ticket.len == 0)
 		message.spawn.tmpdir_key = tmpdir_key(entry->attempt);
-	isolation_owner(&w->isolation, assignment, message.spawn.isolated_owner);
+	if (is_isolated)
+		isolation_owner(assignment, message.spawn.isolated_owner);
 	message.spawn.label = entry->label;
 	apply_launch_order(&host, assignment, entry->epoch, &message, &env);
 	send_to_keeper(&message, outbox);
@@ -432,6 +463,12 @@ void keeper_client_spawn(struct worker *w, struct spool_entry *entry, struct out
 		attempt_refuse(w, entry, reason, outbox);
 		return;
 	}
+	const bool is_isolated = must_isolate(w, &assignment);
+
+	if (is_isolated && isolation_obstacle(&w->isolation)) {
+		attempt_give_back(w, entry, isolation_obstacle(&w->isolation), outbox);
+		return;
+	}
 	spool_entry_set_label(entry, &assignment);
 	entry->input =
 		(struct job_files){.upload = assignment.options.files.upload,
@@ -445,10 +482,12 @@ void keeper_client_spawn(struct worker *w, struct spool_entry *entry, struct out
 	}
 	if (!hooks_allow_start(w, entry, outbox))
 		return;
-	entry->has_tmpdir = w->tmpdirs.are_wanted && !assignment.options.image.reference[0];
+	entry->spawned_as = is_isolated ? SPAWN_ISOLATED : SPAWN_PLAIN;
+	entry->has_tmpdir =
+		(is_isolated || w->tmpdirs.are_wanted) && !assignment.options.image.reference[0];
 	entry->owns_workdir = assignment.directory[0] == '\0' && assignment.run == 0;
 	if (assignment.run)
-		workdirs_mark_used(w, assignment.attempt.job, assignment.run);
+		workdirs_mark_used(w, assignment.attempt.job, assignment.run, is_isolated, outbox);
 	spool_entry_move_custody(entry, CUSTODY_KEEPER);
 	spool_entry_move(entry, SPOOL_STARTING);
 	send_spawn(w, entry, &assignment, outbox);
@@ -479,6 +518,8 @@ void keeper_client_spawn_session(struct worker *w, const struct spool_entry *ent
 
 	if (reason == NULL)
 		reason = isolation_refusal(&w->isolation, assignment);
+	if (reason == NULL && is_spawn_isolated(w, entry, assignment))
+		reason = isolation_obstacle(&w->isolation);
 	if (reason != NULL)
 		record_session_refusal(w, assignment->options.session.id, reason);
 	else
@@ -532,6 +573,8 @@ static void handle_running(struct worker *w, const struct keeper_message *messag
 	if (entry != NULL && may_be_running(entry)) {
 		spool_entry_move_custody(entry, CUSTODY_KEEPER);
 		entry->outage.listed_us = message->running.lease_stop_us;
+		entry->own_lease = message->running.own_lease;
+		own_leases_add(w, entry);
 		send_timeout(w, entry, outbox); /* it may have been lost with the connection */
 		if (!spool_entry_is_running(entry))
 			attempt_started(w, entry, message->running.pid,
@@ -687,12 +730,15 @@ static bool set_keeper_problem(struct worker *w, const char *problem)
 
 static void handle_disconnect(struct worker *w, struct outbox *outbox)
 {
-	if (w->keeper_state == KEEPER_READY)
+	uint64_t delay_us = backoff_nth(BACKOFF_MIN_US, w->keeper_failures, BACKOFF_MAX_US);
+
+	if (w->keeper_state == KEEPER_READY) {
 		outbox_log(outbox, LOG_LEVEL_WARN, "keeper connection was lost: reconnecting");
+		delay_us = KEEPER_EXIT_US;
+	}
 	w->output_server.keeper_notifies = w->output_server.keeper_takes_holds = false;
 	w->keeper_state = KEEPER_DISCONNECTED;
-	w->next_keeper_list_us =
-		w->now_us + backoff_nth(BACKOFF_MIN_US, w->keeper_failures, BACKOFF_MAX_US);
+	w->next_keeper_list_us = w->now_us + delay_us;
 	w->keeper_failures++;
 	w->has_keeper = false;
 }
@@ -756,13 +802,16 @@ static void handle_list_end(struct worker *w, const struct keeper_message *messa
 	}
 	tmpdirs_reconcile(w, outbox);
 	if (w->session.lease_expires_us > message->list_end.lease_expires_us ||
-	    w->held_terms.terms.extension_serial != 0)
+	    w->held_terms.terms.extension_serial != 0 || w->session.own_lease_ms > 0)
 		keeper_client_send_lease(w, outbox);
 	if (lost || has_changed)
 		attach_again(w);
-	/* The next ATTACH informs the director, which applies on_lost to lost attempts. */
-	if (lost)
+	/* The next ATTACH informs the director, which applies on_lost to lost attempts. It needs no
+	 * random delay, because other workers have no reason to attach now. */
+	if (lost) {
 		session_detach(&w->session, w->now_us);
+		w->session.next_attach_us = w->now_us;
+	}
 	outbox_log(outbox, LOG_LEVEL_DEBUG,
 		   "received the keeper's inventory: count=%u strays=%u pid=%d",
 		   message->list_end.count, w->stray_count, (int)message->list_end.pid);

@@ -59,6 +59,9 @@ void worker_cancel_leave(struct worker *w, uint64_t now_us)
 	w->idle.withdrawn_us = 0;
 	w->idle.since_us = now_us;
 	w->stopping = false;
+	/* The leave may have replaced a stop that was under way. */
+	w->restarting = false;
+	w->gives_up_always = false;
 }
 
 static bool is_leaving(const struct worker *w)

@@ -4,6 +4,7 @@
 #include "core/base/minmax.h"
 #include "core/base/text.h"
 #include "sched/api/problem.h"
+#include "sched/proto/messages/attempt_lease.h"
 #include "sched/worker/internal.h"
 
 #define ONE_SECOND_US UINT64_C(1000000)
@@ -26,7 +27,7 @@ void outage_deadline_apply_terms(struct worker *w, const struct lease_terms *ter
 						       from_us + grace.grace_ms * UINT64_C(1000));
 		if (terms->extension_ms > 0)
 			entry->outage.extended_until_us =
-				from_us + terms->extension_ms * UINT64_C(1000);
+				from_us + attempt_lease_extension_us(entry->own_lease, terms);
 	}
 }
 
@@ -45,12 +46,14 @@ static uint64_t stop_time_us(const struct worker *w, const struct spool_entry *e
 	}
 	if (outage->listed_us == UINT64_MAX || w->session.lease_expires_us == 0)
 		return outage->listed_us;
-	const uint64_t expiry_us =
-		max_u64(w->session.lease_expires_us,
-			max_u64(outage->grace_until_us, outage->extended_until_us));
-	const uint64_t lead_us = min_u64(kill_after_ms, w->session.lease_ms / 2) * 1000;
+	const struct attempt_lease lease = {.own = entry->own_lease,
+					    .renewed_us = w->held_terms.sent_us,
+					    .worker_expires_us = w->session.lease_expires_us,
+					    .worker_lease_ms = w->session.lease_ms,
+					    .grace_until_us = outage->grace_until_us,
+					    .extended_until_us = outage->extended_until_us};
 
-	return expiry_us - min_u64(expiry_us, lead_us);
+	return attempt_lease_sigterm_us(lease, kill_after_ms);
 }
 
 /* In whole seconds, so that the entry stays the same from one check to the next. */

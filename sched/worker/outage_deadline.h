@@ -1,6 +1,6 @@
 /* When the keeper will stop the running attempts if no director renews their lease.
  *
- * The keeper enforces that by itself. The agent repeats its arithmetic only to tell the operator. */
+ * The keeper enforces that by itself. The agent follows the same terms only to tell the operator. */
 #pragma once
 
 #include "sched/proto/messages/lease_terms.h"

@@ -547,6 +547,7 @@ enum err spool_assignment_decode(struct bytes file, const uint8_t machine_boot[1
 	entry->accepted_us = record.accepted_us;
 	entry->owner = result_checks_hash_owner(assignment.owner);
 	entry->noop = assignment.noop;
+	entry->own_lease = assignment.own_lease;
 	entry->owns_workdir = assignment.directory[0] == '\0' && assignment.run == 0;
 	*same_boot = bytes_equal(record.machine_boot, bytes_of(machine_boot, 16));
 	buffer_clear(&entry->assignment);

@@ -15,6 +15,7 @@
  *       status                   result, once acknowledged or after a second without that
  *   spool/tmp-KEY/               temporary directory (sched/proto/exec/job_tmpdir.h)
  *   spool/JOB.RUN/               workdir shared by a job's steps (workdir_table.h)
+ *   spool/isolated.JOB.RUN       a step ran isolated in that workdir
  *
  * This module defines the table, paths and formats, and loads the files at startup. The worker
  * drives the state changes and writes the files through effects.
@@ -103,6 +104,12 @@ enum early_state {
 	EARLY_OVER,        /* it starts once its input is here */
 };
 
+enum spawn_kind {
+	SPAWN_UNKNOWN, /* not by this agent, or not yet */
+	SPAWN_PLAIN,
+	SPAWN_ISOLATED,
+};
+
 struct spool_entry {
 	SLIST_ENTRY(spool_entry) bucket_link;
 	/* Scans of the table read these, so they are adjacent. */
@@ -119,6 +126,7 @@ struct spool_entry {
 	struct buffer secrets;    /* in memory only; freed at the start */
 	uint32_t owner;           /* a hash of the name; 0 if it is unknown */
 	struct job_label label;
+	struct own_lease own_lease;
 	bool restart_on_lost;   /* LOST: refuse a resent assignment, to get a new attempt */
 	bool noop;              /* needs no process */
 	bool ignores_full_disk; /* it is a later step of a job, or an admin's exec */
@@ -151,11 +159,12 @@ struct spool_entry {
 	bool assignment_written; /* or the write is in flight */
 	bool owns_workdir;       /* has a private `work` directory */
 	bool has_tmpdir;         /* the keeper or the launcher was asked for one */
-	bool clean;              /* ended and left no files */
-	uint64_t ending_us;      /* when its command ended, or it was told to stop; 0 before that */
-	bool is_stuck;           /* it has outlived SIGKILL */
-	bool is_unmeasured;      /* LOST: see lost_output.h */
-	bool setup_failed;       /* CLOSING: as the keeper has reported it */
+	enum spawn_kind spawned_as;
+	bool clean;         /* ended and left no files */
+	uint64_t ending_us; /* when its command ended, or it was told to stop; 0 before that */
+	bool is_stuck;      /* it has outlived SIGKILL */
+	bool is_unmeasured; /* LOST: see lost_output.h */
+	bool setup_failed;  /* CLOSING: as the keeper has reported it */
 	enum kill_urgency kill_urgency;
 	enum end_reason kill_end_reason;
 	char kill_reason[64];

@@ -7,6 +7,9 @@
 
 #include "core/base/grow.h"
 #include "core/base/must.h"
+#include "core/base/text.h"
+
+#define MARK_PREFIX "isolated."
 
 void workdir_table_fini(struct workdir_table *table)
 {
@@ -86,4 +89,21 @@ enum err workdir_parse_name(const char *name, struct id *job, uint32_t *run)
 	*job = id;
 	*run = n;
 	return OK;
+}
+
+struct spool_path workdir_mark_path(struct id job, uint32_t run)
+{
+	struct spool_path out;
+	int len = snprintf(out.s, sizeof(out.s), "spool/" MARK_PREFIX "%s.%u", id_text(job).s, run);
+
+	must(len > 0);
+	must((size_t)len < sizeof(out.s));
+	return out;
+}
+
+enum err workdir_parse_mark_name(const char *name, struct id *job, uint32_t *run)
+{
+	if (!text_has_prefix(name, MARK_PREFIX))
+		return ERR_MALFORMED;
+	return workdir_parse_name(name + strlen(MARK_PREFIX), job, run);
 }

@@ -17,6 +17,7 @@ struct workdir {
 	uint64_t next_report_us;
 	uint64_t idle_since_us; /* 0: in use */
 	bool has_unpacked;      /* checked again whenever the director answers */
+	bool is_isolated;       /* a step ran isolated in it; see workdir_mark_path() */
 };
 
 struct workdir_table {
@@ -39,3 +40,6 @@ struct workdir *workdir_table_find_excess(const struct workdir_table *table);
 struct spool_path workdir_path(struct id job, uint32_t run);
 /* Parse the directory name JOB.RUN. Anything else is ERR_MALFORMED. */
 MUST_USE enum err workdir_parse_name(const char *name, struct id *job, uint32_t *run);
+/* "spool/isolated.JOB.RUN", an empty file that keeps `is_isolated` through a restart. */
+struct spool_path workdir_mark_path(struct id job, uint32_t run);
+MUST_USE enum err workdir_parse_mark_name(const char *name, struct id *job, uint32_t *run);

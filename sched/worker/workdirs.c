@@ -28,9 +28,15 @@ const char *workdirs_refusal(const struct worker *w, const struct assignment *as
 				       end_reason_wire_text(END_REASON_NO_WORKDIR));
 }
 
-void workdirs_mark_used(struct worker *w, struct id job, uint32_t run)
+void workdirs_mark_used(struct worker *w, struct id job, uint32_t run, bool is_isolated,
+			struct outbox *outbox)
 {
-	workdir_table_add(&w->workdirs, job, run)->idle_since_us = 0;
+	struct workdir *workdir = workdir_table_add(&w->workdirs, job, run);
+
+	workdir->idle_since_us = 0;
+	if (is_isolated && !workdir->is_isolated)
+		outbox_put_lazy(outbox, workdir_mark_path(job, run).s, BYTES(""), 0);
+	workdir->is_isolated |= is_isolated;
 }
 
 void workdirs_step_ended(struct worker *w, struct id job)
@@ -49,6 +55,8 @@ void workdirs_step_ended(struct worker *w, struct id job)
 static void remove_workdir(struct worker *w, struct workdir *workdir, struct outbox *outbox)
 {
 	outbox_remove_lazy(outbox, workdir_path(workdir->job, workdir->run).s);
+	if (workdir->is_isolated)
+		outbox_remove_lazy(outbox, workdir_mark_path(workdir->job, workdir->run).s);
 	workdir_table_remove(&w->workdirs, workdir);
 }
 
@@ -160,12 +168,15 @@ static void load_workdir(void *context, const char *name)
 	uint32_t run;
 
 	tmpdirs_load_name(w, name);
-	if (workdir_parse_name(name, &job, &run) != OK)
+	const bool is_mark = workdir_parse_mark_name(name, &job, &run) == OK;
+
+	if (!is_mark && workdir_parse_name(name, &job, &run) != OK)
 		return;
 	/* Load it as idle, so that it is reported as soon as the worker attaches. */
 	struct workdir *workdir = workdir_table_add(&w->workdirs, job, run);
 
 	workdir->idle_since_us = 1;
+	workdir->is_isolated |= is_mark;
 	workdir->has_unpacked = needed_has_shared_unpacked(&w->spool, job);
 }
 

@@ -12,6 +12,7 @@
 #include "core/proto/rpc.h"
 #include "sched/state/schema_version.h"
 #include "sched/worker/internal.h"
+#include "sched/worker/own_leases.h"
 
 struct worker *worker_open(const struct worker_config *config, const struct disk_reader *disk,
 			   uint64_t now_us, char error[200])
@@ -127,6 +128,18 @@ static const char *health_problem(const struct worker *w)
 	return problem[0] != '\0' || w->slots_withdrawn ? problem : w->hooks.prolog_problem;
 }
 
+/* Why the worker takes only its own user's jobs, or "". */
+static const char *isolation_problem(const struct worker *w)
+{
+	/* UPGRADE_FROM(0.6.0): delete this case. Its keeper asks for root, which its successor does not
+	 * need. */
+	if (w->isolation.reported.cause[0] != '\0' && w->keeper_is_old)
+		return SELF_TEST_NO_ISOLATION
+			": its keeper is of an earlier release, and is replaced "
+			"once the worker is idle";
+	return w->isolation.reported.cause;
+}
+
 struct worker_health worker_health(const struct worker *w)
 {
 	struct self_test self_test = w->self_test;
@@ -141,6 +154,8 @@ struct worker_health worker_health(const struct worker *w)
 				      .has_old_keeper = w->keeper_is_old,
 				      .capabilities = w->capabilities,
 				      .isolation = isolation_status(&w->isolation),
+				      .other_users = isolation_other_users(&w->isolation),
+				      .isolation_problem = isolation_problem(w),
 				      .launcher_problem = w->isolation.launcher_test.detail,
 				      .self_test = self_test};
 }
@@ -261,6 +276,9 @@ static void send_attach(struct worker *w, const struct peer *to, struct outbox *
 			.attempt = entry->attempt, .state = held_state(entry)};
 	}
 	list_refusals(w, request);
+	request->own_jobs_only.user = w->isolation.reported.user;
+	snprintf(request->own_jobs_only.cause, sizeof(request->own_jobs_only.cause), "%s",
+		 isolation_problem(w));
 	request->capabilities = worker_offered_capabilities(w);
 	if (hooks_are_configured(&w->hooks))
 		request->capabilities |= EXEC_CAP_HOOKS;
@@ -294,6 +312,8 @@ void worker_turn(struct worker *w, struct outbox *outbox)
 			outbox_close_link(outbox, &to, PURPOSE_RPC);
 		send_attach(w, &to, outbox);
 	}
+	if (w->now_us >= w->session.next_lease_request_us)
+		own_leases_update(w);
 	if (session_take_lease_request(&w->session, w->now_us)) {
 		struct lease_request request = {.node = w->self,
 						.sent_us = w->now_us,
@@ -397,7 +417,8 @@ static void adopt_unstarted(struct worker *w)
 static void handle_keeper_query_response(struct worker *w, const struct peer *from,
 					 const struct attach_response *response)
 {
-	if (!session_handle_query_response(&w->session, from, response, holds_attempts(w)))
+	if (!session_handle_query_response(&w->session, from, response, holds_attempts(w),
+					   w->now_us))
 		return;
 	if (response->has_no_attempts)
 		keeper_client_allow_replacement(w);
@@ -458,7 +479,7 @@ static void handle_announce(struct worker *w, const struct event *event, struct 
 
 	if (director_announce_decode(event->frame.body, &announce) != OK ||
 	    !session_handle_announce(&w->session, &event->frame.peer, announce.fence,
-				     holds_attempts(w), &to))
+				     holds_attempts(w), w->now_us, &to))
 		return;
 	if (w->health_check.problem[0] != '\0') /* `node enable` causes an announcement */
 		health_check_request(&w->health_check);
@@ -522,7 +543,8 @@ static void handle_lease_grant(struct worker *w, const struct event *event, stru
 	problems_compare_clocks(w, &grant);
 	if (has_new_terms)
 		outage_deadline_apply_terms(w, &w->held_terms.terms, w->held_terms.sent_us);
-	if (session_handle_lease_grant(&w->session, &grant, w->now_us) || has_new_terms)
+	if (session_handle_lease_grant(&w->session, &grant, w->now_us) || has_new_terms ||
+	    w->session.own_lease_ms > 0)
 		keeper_client_send_lease(w, outbox);
 	if (idle_handle_grant(w, &grant, outbox))
 		advertise_slots(w, w->now_us, outbox);
@@ -583,6 +605,20 @@ void worker_set_capacity(struct worker *w, uint64_t now_us, const struct resourc
 	advertise_slots(w, now_us, outbox);
 }
 
+void worker_set_shared_settings(struct worker *w, uint64_t now_us,
+				const char settings[SHARED_SETTINGS_MAX], struct outbox *outbox)
+{
+	if (strcmp(w->shared_settings, settings) == 0)
+		return;
+	snprintf(w->shared_settings, sizeof(w->shared_settings), "%s", settings);
+	advertise_slots(w, now_us, outbox);
+}
+
+void worker_set_kill_after(struct worker *w, uint32_t kill_after_ms)
+{
+	w->kill_after_ms = kill_after_ms;
+}
+
 void worker_set_numbers_gpus(struct worker *w, bool numbers_gpus)
 {
 	w->numbers_gpus = numbers_gpus;
@@ -636,6 +672,7 @@ void worker_advance(struct worker *w, struct outbox *outbox)
 {
 	keeper_client_turn(w, outbox);
 	worker_turn(w, outbox);
+	own_leases_turn(w);
 	attempts_turn(w, outbox);
 	advance_hooks(w, outbox);
 	disk_space_turn(w, outbox);
@@ -757,7 +794,7 @@ uint64_t worker_deadline_us(const struct worker *w)
 {
 	uint64_t due_us = session_deadline_us(&w->session, may_query_schedulers(w));
 
-	if (w->input_check_due || health_has_changed(w))
+	if (w->input_check_due || health_has_changed(w) || own_leases_have_work(w))
 		return w->now_us;
 	if (!w->slots_withdrawn)
 		due_us = min_u64(due_us, health_check_deadline_us(&w->health_check));

@@ -125,6 +125,9 @@ void worker_set_capacity(struct worker *w, uint64_t now_us, const struct resourc
 			 struct outbox *outbox);
 void worker_set_health_check(struct worker *w, const struct health_check_config *config);
 void worker_set_numbers_gpus(struct worker *w, bool numbers_gpus);
+void worker_set_shared_settings(struct worker *w, uint64_t now_us,
+				const char settings[SHARED_SETTINGS_MAX], struct outbox *outbox);
+void worker_set_kill_after(struct worker *w, uint32_t kill_after_ms);
 void worker_set_idle_leave(struct worker *w, uint32_t seconds);
 /* Whether it has been idle for that long, and can leave without losing a result. */
 bool worker_has_idled(const struct worker *w);
@@ -194,7 +197,9 @@ struct worker_health {
 	bool has_old_keeper;
 	uint32_t capabilities;
 	struct self_test self_test;
-	const char *isolation; /* see isolation_status() */
+	const char *isolation;         /* see isolation_status() */
+	const char *other_users;       /* see isolation_other_users() */
+	const char *isolation_problem; /* the cause of OTHER_USERS_REFUSED; else "" */
 	const char *launcher_problem;
 };
 

@@ -262,8 +262,11 @@ struct id voter_id(uint32_t number)
 
 int voter_run(const struct voter_start *start)
 {
-	static const struct loop_ops ops = {open_voter, close_voter,       step_voter,
-					    turn_voter, deadline_of_voter, NULL};
+	static const struct loop_ops ops = {.open = open_voter,
+					    .close = close_voter,
+					    .step = step_voter,
+					    .turn = turn_voter,
+					    .deadline = deadline_of_voter};
 	static struct config config;
 	struct identity me;
 	char text[16], path[PATH_MAX + 8];

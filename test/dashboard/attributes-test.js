@@ -1,7 +1,7 @@
 // Checks the run form against the API's description of a job, and the job's page against its record.
 import assert from 'node:assert/strict';
 import { Driver } from './driver.js';
-import { createToken, finish, lab } from './lab.js';
+import { createToken, finish, lab, rows, until } from './lab.js';
 
 const ui = await Driver.open();
 const { page, test } = ui;
@@ -43,7 +43,7 @@ await test('each kind of control reaches the job and its page', async () => {
   const { attributes } = await get(`v1/jobs/${page.url().split('/').pop()}`);
   assert.deepEqual(attributes, {
     nodes: '2', reserve_cpu: '1.5', memory: '512MiB', timeout: '2m', kill_after: '3s', stdout_file: `/${MARKUP}`,
-    secret: 'KEY', on_lost: 'fail', exclusive: 'yes', max_output: '64MiB',
+    secret: 'KEY', on_lost: 'fail', exclusive: 'yes',
     not_before: new Date(entered['Start at']).toISOString().replace('.000', ''),
   });
   const shown = await page.locator('.facts dd').allTextContents();
@@ -91,6 +91,40 @@ await test('an element\'s page lists its values in the order of the columns', as
   assert.deepEqual(await values.locator('dd').allTextContents(), ['x y', 'red', '1']);
   await ui.checkAccessibility();
   await page.screenshot({ path: `${lab.base}/element.png` });
+});
+
+await test('a job with always shows its holder, its restarts and why it keeps ending', async () => {
+  async function runAlways(entered) {
+    await ui.visit('/run');
+    await page.getByText('More options').click();
+    for (const [label, text] of Object.entries(entered)) await ui.field(label).fill(text);
+    await page.locator('[name=always]').check();
+    await ui.click('Run job');
+    await page.waitForURL(/#\/jobs\//);
+    return page.url().split('/').pop();
+  }
+  const fact = (name) => page.locator(`.facts dt:text-is("${name}") + dd`).innerText();
+
+  const id = await runAlways({ Name: 'dns', Command: '[ $WITAN_ATTEMPT -gt 1 ] && exec sleep 1d' });
+  await until('the restart', async () => await fact('Restarts') === '1' && await fact('Attempt') === '2');
+  const [{ worker, fence }] = await rows('job', 'show', id);
+  assert.deepEqual([await fact('Worker'), await fact('Fence')], [worker, String(fence)]);
+  await ui.checkAccessibility();
+  await page.screenshot({ path: `${lab.base}/always.png`, fullPage: true });
+
+  await runAlways({ Name: 'crash', Command: 'echo crash $WITAN_ATTEMPT; false', 'Backoff in seconds': '600' });
+  await ui.seeState('Scheduled');
+  await page.reload();
+  await ui.see('crash 2', '.output');
+  await ui.click('Requeue');
+  await ui.see('crash 4', '.output');
+  await ui.visit('/');
+  await ui.see('1 problem', '.topbar');
+  await page.screenshot({ path: `${lab.base}/always-overview.png`, fullPage: true });
+
+  await ui.visit('/jobs');
+  const row = await page.locator('tr', { hasText: 'dns' }).innerText();
+  assert.match(row, new RegExp(`always, 1 restart\\b.*${worker}`, 's'));
 });
 
 await finish();

@@ -120,7 +120,7 @@ start_cluster() {
 	next=$(find_free_ports 7)
 	for node in $nodes; do port[$node]=$((next++)); done
 	public_port=([a]=$next [b]=$((next + 1)))
-	"$witan" init --no-start --cluster=demo --config="$dir/witan.conf" --data_dir="$dir/a" \
+	"$witan" init --shared-key --no-start --cluster=demo --config="$dir/witan.conf" --data_dir="$dir/a" \
 		--private_ip_selector=127.0.0.1/32 --private_port="${port[a]}" >"$dir/init.log" 2>&1 ||
 		fail "$(grep . "$dir/init.log" || echo "cannot write to $dir; is its disk full?")"
 	: >"$dir/keys.conf"

@@ -9,6 +9,7 @@
 #include "sched/api/calendar.h"
 #include "sched/api/column_reader.h"
 #include "sched/api/groups.h"
+#include "sched/api/holders.h"
 #include "sched/api/job_columns.h"
 #include "sched/api/job_events.h"
 #include "sched/api/limits.h"
@@ -19,6 +20,7 @@
 #include "sched/api/workers.h"
 #include "sched/auth/redact.h"
 #include "sched/director/control/jobs/event_log.h"
+#include "sched/job/records/fence_record.h"
 #include "sched/proto/exec/job_token.h"
 #include "test/fuzz/accepted.h"
 #include "test/fuzz/round_trip.h"
@@ -100,6 +102,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	ROUND_TRIP(job_event, body);
 	ROUND_TRIP(job_event_cursor, body);
 	ROUND_TRIP(job_events_page, body);
+	ROUND_TRIP(holders_query, body);
+	ROUND_TRIP(fence_record, body);
 	ROUND_TRIP(event_log_head, body);
 	fuzz_job_events(body);
 	ROUND_TRIP(group_request, body);

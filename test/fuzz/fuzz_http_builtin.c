@@ -5,9 +5,9 @@
 #include <stdlib.h>
 
 #include "core/base/must.h"
-#include "core/proto/https_status.h"
 #include "net/http/base/credentials.h"
 #include "net/http/base/proxy_header.h"
+#include "net/http/base/relay_header.h"
 #include "net/http/builtin/builtin.h"
 #include "net/http/builtin/site.h"
 #include "test/fuzz/accepted.h"
@@ -136,6 +136,13 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		(void)proxy_header_client(rest, (struct addr){0});
 	SOMETIMES(https_settings_decode(rest, &(struct https_settings){0}) == OK);
 	SOMETIMES(https_status_decode(rest, &(struct https_status){0}) == OK);
+	SOMETIMES(https_status_request_decode(rest, &(struct https_status_request){0}) == OK);
+	SOMETIMES(https_schedulers_decode(rest, &(struct https_schedulers){0}) == OK);
+	SOMETIMES(https_relay_record_decode(rest, &(struct https_relay_record){0}) == OK);
+	if (size > 0 && relay_header_len(rest) == size)
+		SOMETIMES(relay_header_decode(rest, &(struct relay_challenge){0},
+					      (uint8_t[HTTPS_RELAY_KEY_SIZE]){1},
+					      &(struct relay_introduction){0}) == OK);
 	for (int i = 0; i < 3; i++) {
 		struct bytes line = bytes_split(rest, '\n', &rest);
 

@@ -39,6 +39,7 @@ static void check_plan(const struct exec_options *options)
 	must(bytes_equal(bytes_str(plan.stdout_path ? plan.stdout_path : ""),
 			 options->supervision.stdout_path));
 	must(plan.warn_after_ms == options->supervision.warn_after_ms);
+	must(bytes_equal(bytes_str(plan.check ? plan.check : ""), options->supervision.check));
 	free(argv);
 }
 

@@ -73,6 +73,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		must(enrol_info_encode(&info, &out) == OK);
 	if (invite_record_decode(input, &record) == OK) {
 		(void)invite_record_has_node(&record, id_none);
+		(void)invite_record_has_scheduler(&record, id_none);
 		must(invite_record_encode(&record, &out) == OK);
 	}
 	buffer_fini(&out);

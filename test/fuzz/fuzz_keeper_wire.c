@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "core/base/must.h"
+#include "sched/proto/messages/credential_guard.h"
 #include "sched/proto/messages/keeper_protocol.h"
 #include "sched/proto/messages/keeper_rlimits.h"
 #include "sched/proto/messages/keeper_status.h"
@@ -16,6 +17,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	struct keeper_message said, again;
 	struct keeper_rlimits rlimits;
 	struct keeper_status status;
+	struct credential_guard guard;
 	struct buffer out;
 
 	if (keeper_frame_decode(bytes_of(data, size), &body, &used) == OK) {
@@ -24,6 +26,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	}
 	if (keeper_rlimits_decode(bytes_of(data, size), &rlimits) == OK)
 		must(keeper_message_decode(bytes_of(data, size), &said) != OK);
+	if (credential_guard_decode(bytes_of(data, size), &guard) == OK) {
+		must(guard.endpoint_count <= GUARD_ENDPOINTS_MAX);
+		must(keeper_message_decode(bytes_of(data, size), &said) != OK);
+	}
 	if (keeper_status_decode(bytes_of(data, size), &status) == OK)
 		must(keeper_message_decode(bytes_of(data, size), &said) != OK);
 	if (keeper_message_decode(bytes_of(data, size), &said) != OK)

@@ -23,6 +23,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		must(!remote_addresses_parse(first, &config.addresses));
 		must(!strcmp(first, remote_addresses_format(&config.addresses, second)));
 	}
+	SOMETIMES(remote_news_decode(bytes_of(data, size), &(struct remote_news){0}) == OK);
+	learned_addresses_parse(text, &config.learned);
+	must(!strpbrk(learned_addresses_format(&config.learned, first), "/?# \n"));
+	must(!learned_addresses_update(&config.learned, first));
 	free(text);
 	return 0;
 }

@@ -28,6 +28,7 @@ def install(witan, directory):
 def begin(name):
     """Like cluster.begin(). Also adds the users, and hides this machine's installation."""
     Machine.lab = cluster.begin(name)
+    os.umask(0o022)  # those users must read what the lab writes
     install(Machine.lab.binary, "/run/bin")
     for directory in ("/etc/witan", "/var/lib/witan"):
         if os.path.isdir(directory):

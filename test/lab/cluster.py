@@ -8,7 +8,7 @@
 The lab runs in private network, mount and PID namespaces, so it can reach nothing else and all its processes end with
 it. Each node has its own network namespace on a bridge, and uses the default ports. The lab itself is at HUB.
 
-With begin("name", secure=True), each node enrols at its first start, with the invite that `init --secure` printed.
+With begin("name", secure=True), each node enrols at its first start, with the invite that `init` printed.
 test/README.md has a table of the functions for setting up, waiting and checking.
 """
 import fcntl
@@ -238,6 +238,13 @@ class Node(Host):
         assert text in error, f"{text!r} is not in {error!r}"
 
 
+def mode_flags(binary: Path, secure: bool) -> list[str]:
+    """The flags of `init` for a mode. A release without --shared-key has that mode by default."""
+    if secure:
+        return ["--secure"]
+    return ["--shared-key"] if "--shared-key" in run(binary, "help", "init").stdout else []
+
+
 class Lab:
     """One cluster's key, nodes and logs, in build/lab/NAME. A second Lab is a second cluster on the same bridge."""
 
@@ -250,7 +257,7 @@ class Lab:
         (self.base / "s1").mkdir(parents=True)
         output = run(self.binary, "init", "--no-start", f"--cluster={name}", f"--config={self.base}/witan.conf",
                      f"--data_dir={self.base}/s1", "--private_ip_selector=127.0.0.1/32",
-                     *(["--secure"] if secure else [])).stdout
+                     *mode_flags(self.binary, secure)).stdout
         self.invite = output.split()[-1].split("@")[0]
         self.defaults = {"discovery": "static"}
         if secure:
@@ -326,7 +333,7 @@ def begin(name, secure=False):
     run("mount", "-t", "tmpfs", "-o", "mode=755", "none", "/run")
     run("ip", "-batch", "-", input="link set lo up\nlink add br0 address 02:00:00:00:00:fe type bridge\n"
         f"addr add {HUB}/24 dev br0\nlink set br0 up\n")
-    os.environ["XDG_CACHE_HOME"] = "/run/cache"
+    os.environ.update(XDG_CACHE_HOME="/run/cache", XDG_CONFIG_HOME="/run/config")
     return Lab(name, sys.argv[1], secure)
 
 

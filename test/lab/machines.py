@@ -29,9 +29,9 @@ def install(lab):
 
 
 class Machine(Host):
-    def __init__(self, lab, name):
+    def __init__(self, lab, name, nspawn_flags=()):
         super().__init__()
-        self.name = name
+        self.name, self.nspawn_flags = name, nspawn_flags
         self.log = lab.base / f"{name}.journal"
         self.root = Path(f"/run/machines/{name}/root")
         self.make_root()
@@ -43,7 +43,7 @@ class Machine(Host):
 
     def boot(self, lab):
         self.process = lab.spawn(self.name, *self.enter, "systemd-nspawn", "-q", "--register=no", "--keep-unit",
-                                 "-M", self.name, "-D", self.root, "--console=pipe", "--boot", "--",
+                                 "-M", self.name, "-D", self.root, "--console=pipe", *self.nspawn_flags, "--boot", "--",
                                  "--unit=basic.target", preexec_fn=self.enter_cgroups)
 
     def make_root(self):
@@ -90,3 +90,13 @@ class Machine(Host):
             self.log.write_text(self.shell("journalctl --no-pager", code=None).stdout)
             self.power_off()
         run("find", *self.cgroups, "-depth", "-type", "d", "-delete")
+
+
+def install_haproxy(machine, program):
+    """Debian's program, unit and configuration. dpkg would take longer than the rest of the lab."""
+    if program.startswith(str(ROOT)):
+        for folder in ("etc", "usr/sbin", "lib", "usr/lib"):
+            if (source := ROOT / "build/packages/haproxy" / folder).exists():
+                shutil.copytree(source, machine.root / folder, dirs_exist_ok=True)
+    machine.shell("id haproxy || useradd --system haproxy; mkdir -p /run/haproxy /var/lib/haproxy/dev\n"
+                  "systemctl daemon-reload; systemctl start haproxy")

@@ -34,6 +34,7 @@ class Pod:
 
     @contextlib.contextmanager
     def running(self, has_job_cgroups: bool, kills_all: bool = False, has_tmpdir: bool = False) -> Iterator[None]:
+        self.has_job_cgroups = has_job_cgroups
         self.shell(f"""set -e; mkdir -p {self.folder} {SHM} {self.cgroup}/node {self.cgroup}/jobs; cd {self.cgroup}
             if [ -e memory.max ]; then
                 echo +memory >cgroup.subtree_control; echo {POD_MIB}M >memory.max
@@ -42,9 +43,9 @@ class Pod:
                 echo {POD_MIB}M >memory.limit_in_bytes
             fi""")
         try:
-            self.witan(f"init --no-start --discovery=none --private_ip_selector=127.0.0.1/32 --log=stderr --slots=4 "
-                       f"--data_dir={self.folder}/data --socket={self.folder}/socket --job_user=root "
-                       f"--private_tmpdir={'yes' if has_tmpdir else 'no'} "
+            self.witan(f"init --shared-key --no-start --discovery=none --private_ip_selector=127.0.0.1/32 "
+                       f"--log=stderr --slots=4 --data_dir={self.folder}/data --socket={self.folder}/socket "
+                       f"--job_user=root --private_tmpdir={'yes' if has_tmpdir else 'no'} "
                        f"--job_cgroup={self.cgroup + '/jobs' if has_job_cgroups else 'none'}")
             self.shell(f"setsid {self.in_pod} {self.binary} start {self.options} </dev/null >{self.folder}/log 2>&1 & "
                        f"echo $! >{self.folder}/pid")
@@ -135,10 +136,23 @@ def check_kernels_choice(pod: Pod) -> None:
     assert row["state"] == "done" and len(causes) > 1 and "out_of_memory" not in causes, (causes, row["reason"])
 
 
+def check_lost_process(pod: Pod) -> None:
+    """With job cgroups: the kernel kills one steady process of a job, which would then wait for ever, or succeed."""
+    for rest in ("sleep 600", "true"):
+        gate = f"{pod.folder}/gate-{secrets.token_hex(4)}"
+        job = pod.witan(f"submit -- sh -c '[ $WITAN_ATTEMPT = 1 ] || exit 0; "
+                        f"choom -n 1000 -- {pod.workload} private hold {HELD_MIB} {gate}; {rest}'")
+        pod.shell(until(f"{pod.command(f'logs {job}')} 2>/dev/null | grep -q ready"))
+        pod.shell(f"{pod.in_pod} {pod.workload} private leak {2 * POD_MIB}; true")
+        causes, row = pod.wait(job)
+        assert causes == ["shortage", "succeeded"], (rest, causes, row["reason"])
+
+
 def check_earlier_kill(pod: Pod) -> None:
-    """A job outlives a kill by the kernel. The slot's next job fails by itself, after a kill of another program."""
+    """The kernel kills a job's process. The slot's next job fails by itself, after a kill of another program."""
     leak = f"choom -n 1000 -- {pod.workload} locked leak {2 * POD_MIB}"
-    assert pod.wait(pod.witan(f"submit -- sh -c '{leak}; true'"))[0] == ["succeeded"]
+    causes, _ = pod.wait(pod.witan(f"submit --on-lost=fail -- sh -c '{leak}; true'"))
+    assert causes in ((["out_of_memory"], ["shortage"]) if pod.has_job_cgroups else (["succeeded"],)), causes
     gate = f"{pod.folder}/gate-next"
     job = pod.witan(f"submit -- sh -c 'echo ready; until [ -e {gate} ]; do sleep 0.05; done; exit 1'")
     pod.shell(until(f"{pod.command(f'logs {job}')} 2>/dev/null | grep -q ready"))

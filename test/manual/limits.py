@@ -16,6 +16,7 @@ UNITS = {"": 1, "KiB": 1 << 10, "MiB": 1 << 20, "minute": 60, "hour": 3600, "day
 LIMITS = {
     ("limits.md", "Sizes"): {
         "Workers": "WORKERS_MAX",
+        "Jobs with `--always`": "ALWAYS_JOBS_MAX, WORKER_ALWAYS_JOBS_MAX",
         "Maintenance windows": "WINDOWS_MAX, WINDOW_WORKERS_MAX, WINDOW_DAYS_MAX * 86400, WINDOW_DAYS_MAX * 86400",
         "Drains of removed workers": "DRAIN_RECORDS_MAX",
         "Members of a view, including dead and departed ones": "MEMBERS_MAX",

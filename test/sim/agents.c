@@ -1,16 +1,25 @@
 /* Machines crash, stop, leave and are cut off, one after another. They return late or are replaced,
- * and nobody gives a command. Half of the promotions meet a further fault. */
+ * and nobody gives a command. Half of the promotions meet a further fault. Each replacement brings its
+ * own history_jobs, and only an edit on a scheduler may change the cluster's. Every job has uploads,
+ * and some have results, which must outlast the machines that stored them. */
 #include "test/sim/agents.h"
 
 #include <inttypes.h>
+#include <stdlib.h>
 
 #include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "net/node/internal.h"
+#include "sched/job/records/result_copy.h"
 #include "sched/store/embedded/internal.h"
+#include "test/sim/always.h"
+#include "test/sim/file_clients.h"
+#include "test/sim/secure.h"
 #include "test/sim/sim.h"
 
 #define RULE            "agents restore their tolerance of any one failure"
+#define POLICY_RULE     "only an edit on a scheduler changes the policy"
+#define FILES_RULE      "replicated results outlast their machines"
 
 #define SECOND_US       UINT64_C(1000000)
 #define TICK_US         UINT64_C(20000)
@@ -20,6 +29,10 @@
 #define SHUTDOWN_US     (90 * SECOND_US)
 #define SETTLE_US       (4000 * SECOND_US) /* a stopped scheduler's jobs have an hour's lease */
 #define MACHINES_MAX    16u
+#define FIRST_HISTORY   50000u /* and one more for each later value; all keep every job */
+#define EDIT_US         (30 * SECOND_US)
+#define RESULTS_EVERY   8u               /* jobs */
+#define COPY_US         (10 * SECOND_US) /* within which new results have left their worker */
 
 enum fault { FAULT_CRASH, FAULT_CUT, FAULT_SIGNAL, FAULT_SHUTDOWN, FAULT_LEAVE, FAULT_COUNT };
 
@@ -32,16 +45,36 @@ struct fleet {
 	uint64_t next_job_us;
 	uint64_t slowest_us[2]; /* after a crash, and after an orderly stop */
 	uint32_t disturbed;     /* promotions */
+	uint32_t history_jobs;  /* that the cluster must have */
+	uint32_t founder_count;
+	uint64_t *fault_us; /* by host: its latest fault */
+	uint32_t kept_results;
+	uint32_t last_history; /* the highest value that any machine was given */
 };
 
 void agents_choose_role(struct host *h)
 {
-	if (!h->agent.is_automatic)
+	if (!h->agent.is_automatic && !h->agent.is_spare)
 		return;
 	const bool is_worker = files_have(h->files, WORKER_MARKER_FILE) && !h->is_promoted;
 
-	h->config.role = is_worker ? ROLE_WORKER : ROLE_SCHEDULER;
+	if (h->agent.is_spare)
+		h->agent.is_called_up = !is_worker;
+	else
+		h->config.role = is_worker ? ROLE_WORKER : ROLE_SCHEDULER;
 	h->is_promoted = false;
+}
+
+bool agents_is_scheduler(const struct host *h)
+{
+	return (h->config.role & ROLE_SCHEDULER) || h->agent.is_called_up;
+}
+
+static bool may_schedule(const struct host *h)
+{
+	if (h->agent.is_automatic)
+		return !h->agent.declines;
+	return h->agent.is_spare || agents_is_scheduler(h);
 }
 
 static bool run_tick(struct fleet *fleet)
@@ -51,6 +84,15 @@ static bool run_tick(struct fleet *fleet)
 	if (s->now_us >= fleet->next_job_us) {
 		fleet->next_job_us = s->now_us + JOB_INTERVAL_US;
 		load_one(s, 0, rng_between(&s->rng, 1, 4000), 0, ON_LOST_RESTART);
+		struct job_spec *spec = load_last_spec(s);
+
+		const bool is_always = always_draw(s, spec);
+
+		file_clients_add_uploads(s, spec);
+		if (!is_always && load_offered(s) % RESULTS_EVERY == 0) {
+			spec->exec_options.files.download = BYTES("f\n");
+			spec->replicate = true;
+		}
 	}
 	return sim_run(s, s->now_us + TICK_US);
 }
@@ -75,7 +117,7 @@ static uint32_t count_eligible(const struct fleet *fleet)
 	uint32_t count = 0;
 
 	for (uint32_t i = 0; i < fleet->count; i++)
-		count += is_available(fleet, i) && !fleet->machines[i]->agent.declines;
+		count += is_available(fleet, i) && may_schedule(fleet->machines[i]);
 	return count;
 }
 
@@ -84,8 +126,7 @@ static uint32_t count_schedulers(const struct fleet *fleet)
 	uint32_t count = 0;
 
 	for (uint32_t i = 0; i < fleet->count; i++)
-		count +=
-			is_available(fleet, i) && fleet->machines[i]->config.role == ROLE_SCHEDULER;
+		count += is_available(fleet, i) && agents_is_scheduler(fleet->machines[i]);
 	return count;
 }
 
@@ -221,6 +262,7 @@ static void inject_fault(struct fleet *fleet)
 
 	if (s->loud)
 		printf("-- fault %d on host %u\n", (int)fault, fleet->machines[slot]->index);
+	fleet->fault_us[fleet->machines[slot] - s->host] = s->now_us;
 	if (fault == FAULT_CRASH)
 		host_power(s, fleet->machines[slot]);
 	else if (fault == FAULT_CUT)
@@ -230,14 +272,75 @@ static void inject_fault(struct fleet *fleet)
 	expect_healing(fleet, fault >= FAULT_SIGNAL);
 }
 
+static void set_history(struct host *h, uint32_t history_jobs)
+{
+	h->config.history_jobs = history_jobs;
+	h->config.origin[SETTING_history_jobs] = ORIGIN_FLAG;
+}
+
+static bool all_have_policy(const struct fleet *fleet)
+{
+	for (uint32_t i = 0; i < fleet->count; i++) {
+		const struct node *n = fleet->machines[i]->node;
+
+		if (n && !fleet->is_cut[i] &&
+		    (n->policy.cluster.history_jobs != fleet->history_jobs ||
+		     !policy_is_empty(&n->policy.edits) || n->policy.is_saving))
+			return false;
+	}
+	return true;
+}
+
+static void await_policy(struct fleet *fleet)
+{
+	struct sim *s = fleet->sim;
+	const uint64_t deadline_us = s->now_us + EDIT_US;
+
+	while (!all_have_policy(fleet) && run_tick(fleet))
+		if (s->now_us > deadline_us)
+			sim_break(s, POLICY_RULE, "some node lacks history_jobs = %u",
+				  fleet->history_jobs);
+}
+
+static void edit_policy(struct fleet *fleet)
+{
+	struct host *h = fleet->machines[choose_victim(fleet)];
+
+	if (h->node->lifecycle.state != LIFECYCLE_RUNNING)
+		return;
+	/* A spare scheduler may become a worker before it has passed the edit on. */
+	if (h->node->director &&
+	    !voters_has_vote(&h->node->embedded->raft.voters, h->node->embedded->wal.voter))
+		return;
+	set_history(h, ++fleet->last_history);
+	if (h->node->director)
+		fleet->history_jobs = fleet->last_history;
+	host_signal(fleet->sim, h, SIGNAL_RELOAD);
+	await_policy(fleet);
+}
+
 static void add_machine(struct fleet *fleet, uint32_t slot, struct agent_role role)
 {
 	struct host *h = fleet->machines[slot] = &fleet->sim->host[fleet->next_host++];
 
 	h->agent = role;
+	set_history(h, fleet->next_host > fleet->founder_count ? ++fleet->last_history
+							       : FIRST_HISTORY);
 	h->config.in_process_worker = IN_PROCESS_YES;
 	h->config.on_stop = ON_STOP_HAND_OVER;
 	host_start(fleet->sim, h);
+}
+
+/* As `witan join` does. Without a scheduler's invite, the machine is a worker. */
+static void install_machine(struct fleet *fleet, uint32_t slot, bool is_trusted)
+{
+	struct host *h = &fleet->sim->host[fleet->next_host];
+	const bool is_spare = is_trusted && count_schedulers(fleet) >= 3;
+
+	h->config.role = is_trusted && !is_spare ? ROLE_SCHEDULER : ROLE_WORKER;
+	if (is_spare)
+		files_put(h->files, WORKER_MARKER_FILE, BYTES(""));
+	add_machine(fleet, slot, (struct agent_role){.is_spare = is_spare});
 }
 
 static void restore_machine(struct fleet *fleet, uint32_t slot)
@@ -252,9 +355,12 @@ static void restore_machine(struct fleet *fleet, uint32_t slot)
 	} else {
 		h->away_until_us = UINT64_MAX;
 		host_power(s, h);
-		add_machine(
-			fleet, slot,
-			(struct agent_role){.is_automatic = true, .declines = h->agent.declines});
+		if (s->secure)
+			install_machine(fleet, slot, may_schedule(h));
+		else
+			add_machine(fleet, slot,
+				    (struct agent_role){.is_automatic = true,
+							.declines = h->agent.declines});
 	}
 }
 
@@ -268,6 +374,39 @@ static void restore_machines(struct fleet *fleet, bool all)
 	expect_healing(fleet, false);
 }
 
+/* Results may be lost only with a worker that failed for good just after it had written them. */
+static bool was_lost_with_worker(const struct fleet *fleet, const struct job *job)
+{
+	const struct sim *s = fleet->sim;
+
+	for (uint32_t i = 0; i < fleet->next_host; i++) {
+		const struct host *h = &s->host[i];
+
+		if (id_equal(h->identity.id, job->worker) && h->away_until_us == UINT64_MAX)
+			return job_ended_us(job) + COPY_US >
+			       host_wall_us(s, h) - (s->now_us - fleet->fault_us[i]);
+	}
+	return false;
+}
+
+static void check_results(struct fleet *fleet, const struct job *job)
+{
+	struct sim *s = fleet->sim;
+	const struct attempt attempt = {.job = job->id, .number = job->attempt};
+	struct result_copy copy;
+	uint32_t holders = 0;
+
+	if (result_copy_find(store_map(check_director(s)->node->store), attempt, &copy) &&
+	    copy_state_is_stored(copy.state))
+		for (uint32_t i = 0; i < fleet->count; i++)
+			holders +=
+				files_have(fleet->machines[i]->files, blob_id_path(&copy.blob).s);
+	if (holders >= 2)
+		fleet->kept_results++;
+	else if (holders == 1 || !was_lost_with_worker(fleet, job))
+		sim_break(s, FILES_RULE, "job %s has %u copies", id_text(job->id).s, holders);
+}
+
 static void check_end(struct fleet *fleet)
 {
 	struct sim *s = fleet->sim;
@@ -277,11 +416,13 @@ static void check_end(struct fleet *fleet)
 	while (sim_run(s, s->now_us + SECOND_US) && !check_settled(s, why))
 		if (s->now_us >= deadline_us)
 			sim_break(s, "the cluster settles", "%s", why);
-	if (count_schedulers(fleet) > 4)
+	if (!s->secure && count_schedulers(fleet) > 4) /* installed schedulers keep their role */
 		sim_break(s, RULE, "%u schedulers remain", count_schedulers(fleet));
 	for (uint32_t i = 0; i < fleet->count && !s->broken; i++) {
 		const struct host *h = fleet->machines[i];
 
+		if (s->secure && !may_schedule(h) && credentials_has_ca_secret(h->credentials))
+			sim_break(s, RULE, "worker %u has a scheduler's keys", h->index);
 		if (h->agent.declines &&
 		    (h->node->director || raft_is_voter(&h->node->embedded->raft)))
 			sim_break(s, RULE, "host %u has declined, but schedules or votes",
@@ -291,26 +432,55 @@ static void check_end(struct fleet *fleet)
 		struct job job = {0};
 		struct id id;
 
-		if (!load_job(s, i, &id) || !truth_job(s, id, &job) || job.state != JOB_DONE)
+		if (!load_job(s, i, &id) || !truth_job(s, id, &job) ||
+		    job.state != (job.spec.always ? JOB_CANCELLED : JOB_DONE))
 			sim_break(s, "every job succeeds", "job %s is %s: %s", id_text(id).s,
 				  job_state_name(job.state), job.reason);
+		else if (job.spec.replicate)
+			check_results(fleet, &job);
 	}
 }
 
-bool agents_run(uint64_t seed, uint32_t machines, uint32_t faults, bool loud)
+static void found_agents(struct fleet *fleet, uint32_t machines)
+{
+	sim_found(fleet->sim, 0);
+	for (; fleet->count < machines; fleet->count++)
+		add_machine(fleet, fleet->count,
+			    (struct agent_role){.is_automatic = true,
+						.declines = fleet->count == 0 &&
+							    fleet->sim->seed % 2 == 0,
+						.expected_machines = machines});
+}
+
+/* The first five may schedule. */
+static void found_installed(struct fleet *fleet, uint32_t machines)
+{
+	secure_open(fleet->sim);
+	for (; fleet->count < machines; fleet->count++)
+		install_machine(fleet, fleet->count, fleet->count < 5);
+}
+
+bool agents_run(uint64_t seed, uint32_t machines, uint32_t faults, bool secure, bool always,
+		bool loud)
 {
 	struct sim *s = sim_open(seed, machines + faults, 0);
-	struct fleet fleet = {.sim = s, .count = machines};
+	struct fleet fleet = {.sim = s,
+			      .founder_count = machines,
+			      .history_jobs = FIRST_HISTORY,
+			      .last_history = FIRST_HISTORY};
 
 	must(machines >= 5 && machines <= MACHINES_MAX);
+	fleet.fault_us = calloc(s->hosts, sizeof(*fleet.fault_us));
+	must(fleet.fault_us);
+	file_clients_open(s);
+	if (always)
+		always_open(s);
 	s->loud = loud;
 	s->snapshot_every = 256u << 10; /* so that new schedulers catch up from a snapshot */
-	sim_found(s, 0);
-	for (uint32_t i = 0; i < machines; i++)
-		add_machine(&fleet, i,
-			    (struct agent_role){.is_automatic = true,
-						.declines = i == 0 && seed % 2 == 0,
-						.expected_machines = machines});
+	if (secure)
+		found_installed(&fleet, machines);
+	else
+		found_agents(&fleet, machines);
 	load_begin(s, (struct load_wish){0});
 	run_for(&fleet, 20 * SECOND_US);
 	expect_healing(&fleet, false);
@@ -319,21 +489,28 @@ bool agents_run(uint64_t seed, uint32_t machines, uint32_t faults, bool loud)
 			restore_machines(&fleet, false);
 		if (!s->broken)
 			inject_fault(&fleet);
+		await_policy(&fleet);
+		if (!s->broken && i % 2 == 0)
+			edit_policy(&fleet);
 		run_for(&fleet, rng_below(&s->rng, 5 * SECOND_US));
 	}
 	restore_machines(&fleet, true);
 	run_for(&fleet, 30 * SECOND_US);
+	await_policy(&fleet);
 	check_end(&fleet);
 	const bool passed = !s->broken;
 
 	if (passed)
-		printf("seed %" PRIu64 ": %u faults, %u more during promotions, %u jobs done\n"
+		printf("seed %" PRIu64
+		       ": %u faults, %u more during promotions, %u jobs done, %u results kept\n"
 		       "figure agents.heal.crash.max %.1f s\nfigure agents.heal.stop.max %.1f s\n",
-		       seed, faults, fleet.disturbed, load_accepted(s),
+		       seed, faults, fleet.disturbed, load_accepted(s), fleet.kept_results,
 		       (double)fleet.slowest_us[false] / 1e6, (double)fleet.slowest_us[true] / 1e6);
 	else
 		printf("seed %" PRIu64 ": at %.3f s: %s: %s\n", seed, (double)s->now_us / 1e6,
 		       s->broken, s->broken_text);
+	free(fleet.fault_us);
+	file_clients_close(s);
 	sim_close(s);
 	return passed;
 }

@@ -13,6 +13,7 @@
 #include "sched/job/records/codec.h"
 #include "sched/job/records/state_key.h"
 #include "sched/store/embedded/internal.h"
+#include "test/sim/agents.h"
 #include "test/sim/mix.h"
 #include "test/sim/sim.h"
 
@@ -229,8 +230,7 @@ static uint32_t hosts_up(const struct sim *s, bool schedulers_only)
 	uint32_t up = 0;
 
 	for (uint32_t i = 0; i < s->hosts; i++)
-		up += s->host[i].node &&
-		      (!schedulers_only || (s->host[i].config.role & ROLE_SCHEDULER));
+		up += s->host[i].node && (!schedulers_only || agents_is_scheduler(&s->host[i]));
 	return up;
 }
 

@@ -10,6 +10,7 @@
 #include "net/node/internal.h"
 #include "sched/api/workers.h"
 #include "sched/job/records/codec.h"
+#include "test/sim/agents.h"
 #include "test/sim/mix.h"
 #include "test/sim/sim.h"
 
@@ -85,7 +86,7 @@ static void decide(struct sim *s)
 	if (what < 4)
 		duty_ask(s, any(s), acts[what], id_text(whom->identity.id).s,
 			 what == 0 && limit_ms % 2 ? limit_ms : 0);
-	else if (!(whom->config.role & ROLE_SCHEDULER))
+	else if (!agents_is_scheduler(whom))
 		duty_stop(s, whom, limit_ms);
 }
 

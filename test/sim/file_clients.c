@@ -173,19 +173,35 @@ static void replace_with_retried_step(struct rng *rng, struct buffer *steps)
 	buffer_fini(&command);
 }
 
+/* The caller counts it once it is complete. */
+static struct file_client *begin_client(struct sim *s)
+{
+	struct file_clients *all = s->file_clients;
+
+	GROW(all->items, all->capacity, all->count + 1, 64);
+	struct file_client *client = &all->items[all->count];
+
+	*client = (struct file_client){.uid = owners_uid(s, all->count)};
+	buffer_init(&client->inputs, INPUTS_TEXT_MAX);
+	return client;
+}
+
+void file_clients_add_uploads(struct sim *s, struct job_spec *spec)
+{
+	draw_uploads(&s->file_clients->rng, begin_client(s), &spec->exec_options.files);
+	s->file_clients->count++;
+}
+
 void file_clients_draw(struct sim *s, struct job_spec *spec, struct buffer *steps)
 {
 	struct file_clients *all = s->file_clients;
 
 	if (!all)
 		return;
-	GROW(all->items, all->capacity, all->count + 1, 64);
-	struct file_client *client = &all->items[all->count];
+	struct file_client *client = begin_client(s);
 	struct job_files *files = &spec->exec_options.files;
 	struct rng *rng = &all->rng;
 
-	*client = (struct file_client){.uid = owners_uid(s, all->count)};
-	buffer_init(&client->inputs, INPUTS_TEXT_MAX);
 	if (mix_has(s, MIX_UPLOADS) && rng_below(rng, 2))
 		draw_uploads(rng, client, files);
 	if (mix_has(s, MIX_INPUTS) && rng_below(rng, 3) == 0)

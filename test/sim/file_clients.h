@@ -1,6 +1,6 @@
 /* Gives jobs of the random load uploads, results, inputs and checkpoints, and does what their users
- * must do for them. A client is the index of a user of the load. Only --mix opens this module; until
- * then, its hooks for the load do nothing. */
+ * must do for them. A client is the index of a user of the load. Only --mix and --agents open this
+ * module; until then, its hooks for the load do nothing. */
 #pragma once
 
 #include "core/proto/rpc.h"
@@ -11,6 +11,8 @@ void file_clients_close(struct sim *s);
 
 /* Add the seed's features to the newest client's job. */
 void file_clients_draw(struct sim *s, struct job_spec *spec, struct buffer *steps);
+/* Give the job of the latest load_one() uploads. Every job of the run must get them. */
+void file_clients_add_uploads(struct sim *s, struct job_spec *spec);
 /* Fill in the next request of an upload. Returns false if the client has nothing to upload. */
 bool file_clients_next_request(struct sim *s, uint32_t client, struct rpc_request *request,
 			       struct buffer *arguments);

@@ -44,9 +44,9 @@ void idle_check(struct sim *s, struct host *h)
 	if (!n || s->hosts > CHECKED_HOSTS_MAX || n->lifecycle.state < LIFECYCLE_RUNNING ||
 	    node_deadline_us(n) <= wake.now_us)
 		return;
-	for (enum view view = 0; view < VIEW_COUNT; view++)
-		if (n->views[view])
-			swim_step(n->views[view], &wake, s->outbox);
+	if (node_is_in_scheduler_view(n))
+		swim_step(n->views[VIEW_SCHEDULERS], &wake, s->outbox);
+	swim_step(n->views[VIEW_ALL], &wake, s->outbox);
 	expect_no_effects(s, h, "gossip");
 	discovery_step(n->discovery, &wake, s->outbox);
 	expect_no_effects(s, h, "discovery");

@@ -7,10 +7,12 @@
 #include <sysexits.h>
 
 #include "core/base/must.h"
+#include "core/proto/release.h"
 #include "sched/job/launch.h"
 #include "sched/keeper/keeper.h"
 #include "sched/proto/messages/keeper_protocol.h"
 #include "sched/worker/spool.h"
+#include "test/sim/always.h"
 #include "test/sim/checkpoints.h"
 #include "test/sim/file_checks.h"
 #include "test/sim/printing.h"
@@ -36,6 +38,7 @@ struct child {
 	uint64_t by_us; /* it runs by then, or never */
 	struct attempt attempt;
 	struct epoch epoch;
+	uint64_t fence;
 	uint64_t ms, code; /* so long, and then that */
 	bool homeless;     /* its directory is gone */
 	bool runs;         /* it has called exec */
@@ -54,8 +57,10 @@ struct household {
 	struct keeper *keeper;
 	uint64_t life; /* of the keeper */
 	uint64_t wake_at;
-	bool agent;         /* the agent is connected */
-	bool refuses_agent; /* for the rest of this keeper's life */
+	bool agent;          /* the agent is connected */
+	bool refuses_agent;  /* for the rest of this keeper's life */
+	const char *release; /* that this keeper names in place of its own, or NULL */
+	bool is_previous, next_is_previous;
 	uint64_t agent_life;
 	struct child *child;
 	size_t children, room;
@@ -177,7 +182,8 @@ static void spawn(struct sim *s, struct host *h, const struct spawn_request *how
 			    .token = how->token,
 			    .by_us = how->start_deadline_us,
 			    .attempt = attempt_of(how->env),
-			    .epoch = epoch_of(how->env)};
+			    .epoch = epoch_of(how->env),
+			    .fence = strtoull(value_of(how->env, "WITAN_FENCE"), NULL, 10)};
 	c->plan = printing_plan(how);
 	c->leaves_directory = unpacked_is_left_by(how);
 	c->is_early = how->is_early;
@@ -219,6 +225,7 @@ static void run_command(struct sim *s, struct host *h, struct child *c)
 	h->household->started++;
 	truth_born(s, h, &c->attempt, c->epoch);
 	check_jobs(s, c->attempt.job);
+	always_check_start(s, c->attempt.job, c->fence);
 	if (c->plan.size > 0) {
 		c->printer = printer_start(s, h, c->attempt, &c->plan, c->ms);
 		die_later(s, h, c, c->printer->interval_us, PRINTS);
@@ -346,6 +353,42 @@ static void to_agent(struct sim *s, struct host *h, struct bytes body, bool up)
 				     .len = body.len});
 }
 
+void keeper_install(struct host *h, bool is_previous)
+{
+	h->household->next_is_previous = is_previous;
+}
+
+void keeper_outdate(struct host *h)
+{
+	h->household->release = "";
+}
+
+static void pass_to_agent(struct sim *s, struct host *h, struct bytes body)
+{
+	const char *release = h->household->release;
+	AUTO_BUFFER encoded = BUFFER_INIT(KEEPER_FRAME_MAX);
+	struct keeper_message message;
+
+	if (release && keeper_message_decode(body, &message) == OK &&
+	    message.type == KEEPER_LIST_END) {
+		snprintf(message.list_end.release, sizeof(message.list_end.release), "%s", release);
+		must_ok(keeper_message_encode(&message, &encoded));
+		body = buffer_bytes(&encoded);
+	}
+	to_agent(s, h, body, true);
+}
+
+/* The real one would skip the field, and run the attempt under its worker's lease. */
+static void check_previous_keeper(struct sim *s, const struct host *h, struct bytes body)
+{
+	struct keeper_message message;
+
+	if (h->household->is_previous && keeper_message_decode(body, &message) == OK &&
+	    message.type == KEEPER_SPAWN && message.spawn.own_lease.ms > 0)
+		sim_break(s, "an attempt's keeper knows its lease", "host %u gets job %s", h->index,
+			  id_text(message.attempt.job).s);
+}
+
 static void carry_out(struct sim *s, struct host *h, const struct effect *e)
 {
 	struct household *w = h->household;
@@ -359,7 +402,7 @@ static void carry_out(struct sim *s, struct host *h, const struct effect *e)
 		break;
 	case EFFECT_AGENT:
 		if (w->agent)
-			to_agent(s, h, e->send.body, true);
+			pass_to_agent(s, h, e->send.body);
 		break;
 	case EFFECT_EXIT:
 		if (w->agent)
@@ -472,9 +515,15 @@ void keeper_effect(struct sim *s, struct host *h, const struct effect *e)
 	if (!w->keeper) {
 		struct keeper_config c = {.now_us = host_now_us(s, h) + BIRTH_US,
 					  .cgroup = "",
-					  .capabilities = EXEC_CAPS_ALWAYS | EXEC_CAP_FILES |
-							  EXEC_CAPS_WITH_FILES | EXEC_CAP_MEMORY |
-							  EXEC_CAP_CPU};
+					  .isolation_test.result = SELF_TEST_PASSED,
+					  .capabilities = EXEC_CAPS_ALWAYS | EXEC_CAP_OWN_LEASE |
+							  EXEC_CAP_FILES | EXEC_CAPS_WITH_FILES |
+							  EXEC_CAP_MEMORY | EXEC_CAP_CPU};
+
+		w->is_previous = w->next_is_previous;
+		w->release = w->is_previous ? RELEASE_OLDEST_PEER : NULL;
+		if (w->is_previous)
+			c.capabilities &= ~(uint32_t)EXEC_CAP_OWN_LEASE;
 		w->keeper = keeper_open(&c);
 		w->life++;
 		w->wake_at = UINT64_MAX;
@@ -613,6 +662,7 @@ void keeper_happens(struct sim *s, struct host *h, const struct happening *what)
 		e.kind = EVENT_AGENT;
 		e.agent.up = what->b;
 		e.agent.body = bytes_of(what->bytes, what->len);
+		check_previous_keeper(s, h, e.agent.body);
 		step(s, h, &e);
 		break;
 	case HAPPEN_KEEPER_WAKE:
@@ -696,6 +746,11 @@ bool household_runs(const struct sim *s, struct attempt a)
 				return true;
 	}
 	return false;
+}
+
+bool household_knows_own_leases(const struct host *h)
+{
+	return !h->household->is_previous;
 }
 
 uint32_t household_started(const struct sim *s)

@@ -121,8 +121,6 @@ static bool are_schedulers_known(const struct run *r)
 	for (uint32_t i = 0; i < store.member_count; i++) {
 		const struct host *h = host_of_id(r->s, store.members[i].node);
 
-		if (!h && !store.members[i].votes)
-			continue; /* a learner stays listed if the leader failed while it left */
 		if (!h || !h->node)
 			return false;
 	}
@@ -360,13 +358,11 @@ static uint32_t choose_first_to_leave(struct run *r)
 	return (uint32_t)rng_below(&r->rng, SCHEDULERS);
 }
 
-/* Only one scheduler leaves if the director or a scheduler's disk fails too, or the quorum could be lost
- * for good. */
+/* Only one scheduler leaves if the director fails too, or the quorum could be lost for good. */
 static void leave_together(struct run *r)
 {
 	const uint32_t first = choose_first_to_leave(r);
 	const bool has_failover = one_in(r, 3);
-	const bool has_full_scheduler = r->full_host && is_scheduler(r->full_host);
 	uint32_t count = 1;
 
 	if (one_in(r, 2)) {
@@ -379,7 +375,7 @@ static void leave_together(struct run *r)
 
 	if (has_failover && director && director != &r->s->host[first]) {
 		restart(r, director);
-	} else if (!has_failover && !has_full_scheduler) {
+	} else if (!has_failover) {
 		leave(r->s, &r->s->host[(first + 1) % SCHEDULERS]);
 		count++;
 	}

@@ -11,6 +11,7 @@
 #include "sched/job/records/codec.h"
 #include "sched/job/spec/dependency.h"
 #include "sched/job/spec/idempotency.h"
+#include "test/sim/always.h"
 #include "test/sim/file_clients.h"
 #include "test/sim/gangs.h"
 #include "test/sim/owners.h"
@@ -285,6 +286,18 @@ static void next(struct sim *s)
 		u->waits = true;
 	}
 	file_clients_draw(s, &u->submit.spec, &u->steps);
+	if (always_draw(s, &u->submit.spec)) {
+		buffer_clear(&u->steps);
+		buffer_clear(&u->after);
+		uint8_t random[16] = {0};
+
+		/* A chosen key is refused once its job has been replaced. */
+		memcpy(random, &l->users, sizeof(l->users));
+		idempotency_key_generate(WALL_BASE_US + s->now_us, random, u->submit.key);
+		idempotency_key_drop_time(u->submit.key, NULL);
+		u->acts = 0;
+		u->again = u->waits = false; /* a repetition could replace a later job */
+	}
 	try_later(s, l->users - 1, 0);
 	sim_later(s, l->wish.every_us, (struct happening){.kind = HAPPEN_LOAD, .a = LOAD_NEXT});
 }
@@ -471,6 +484,21 @@ static bool takes_care(struct sim *s, struct user *u, const struct job_status *n
 	return true;
 }
 
+/* So a job with `always` that stays down keeps the cluster from settling. */
+static void cancel_once_it_runs(struct sim *s, uint32_t user)
+{
+	struct user *u = &s->load->user[user];
+	struct job job;
+
+	if (u->want != WANT_NOTHING || !u->accepted || !truth_job(s, u->job, &job) ||
+	    job_state_is_ended(job.state) || (job.state != JOB_EXECUTING && job.failed_tries < 3))
+		return;
+	if (job.state == JOB_EXECUTING && household_running(s, u->job) == 0)
+		return;
+	u->want = WANT_CANCEL;
+	try_later(s, user, 0);
+}
+
 void load_care(struct sim *s)
 {
 	struct job job;
@@ -478,6 +506,8 @@ void load_care(struct sim *s)
 	for (uint32_t i = 0; i < load_offered(s); i++) {
 		struct user *u = &s->load->user[i];
 
+		if (u->submit.spec.always)
+			cancel_once_it_runs(s, i);
 		if (u->want != WANT_NOTHING || !u->accepted || !is_cared_for(u) ||
 		    !truth_job(s, u->job, &job) || job.state != JOB_STOPPED)
 			continue;
@@ -529,6 +559,8 @@ static bool told_to_try(struct sim *s, struct user *u, const struct rpc_response
 		return true;
 	if (s->owners && a->code == EXIT_DENIED && (u->want == WANT_JOB || u->want == WANT_ACT))
 		return true; /* until the limit changes */
+	if (u->want == WANT_JOB && u->submit.spec.always && a->kind == RPC_ERROR_CONFLICT)
+		return true; /* until a worker could take the replacement */
 	if (u->want == WANT_ACT && a->code == EXIT_ERROR && !is_denied(a->error)) {
 		u->act = plan_act(&s->load->dice);
 		go_on(s, u); /* its state does not allow it */

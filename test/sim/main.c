@@ -1,5 +1,5 @@
 /* sim --seed N [--seeds COUNT] [--hosts N] [--schedulers N] [--seconds T] [--faults] [--picky] [--loud]
- *     [--store embedded|etcd|dynamodb] [--secure] [--refusals] [--restarts] [--shortages]
+ *     [--store embedded|etcd|dynamodb] [--secure] [--refusals] [--restarts] [--shortages] [--always]
  *                       --refusals adds keepers that refuse their agents to --faults
  *                       --restarts restarts agents just as they are assigned a job
  * sim --mix             each seed draws its own features and kinds of faults
@@ -7,6 +7,8 @@
  * sim --rights          each rule of secure mode, with a control
  * sim --kept FILE       seeds that failed once, one a line: `SEED HOSTS SCHEDULERS SECONDS # why`
  * sim --script FILE…
+ * sim --holder N        one attempt of a job with `always` outlasts N crashes of the director, and restarts
+ * sim --holder-stops N  such a job through an upgrade, each kind of stop, and N rounds of those with cuts
  * sim --twins N         the birth of a store in bad weather, N times: never a second one
  * sim --replace N       every machine is replaced N times under load: no job lost, no manual step
  * sim --uploads         the input of jobs, with crashes, lost copies and a small quota
@@ -29,7 +31,10 @@
 #include <time.h>
 
 #include "core/base/must.h"
+#include "sched/keeper/keeper.h"
 #include "test/sim/agents.h"
+#include "test/sim/always.h"
+#include "test/sim/always_stops.h"
 #include "test/sim/checkpoints.h"
 #include "test/sim/clocks.h"
 #include "test/sim/cuts.h"
@@ -64,7 +69,7 @@ struct wish {
 	bool cuts;
 	bool clocks;
 	uint64_t seed, seeds, hosts, schedulers, seconds;
-	bool faults, loud, twice, picky, gangs, refusals, restarts, shortages;
+	bool faults, loud, twice, picky, gangs, refusals, restarts, shortages, always;
 	bool unsized; /* no job reserves resources */
 	bool secure;
 	uint32_t owners;   /* who get limits; 0 for one without */
@@ -74,13 +79,16 @@ struct wish {
 /* After the faults everything heals within this, or it does not heal: a job of a minute and a half may have four tries, and an
  * array one element at a time, behind a thousand jobs that wait. */
 #define SETTLE_US UINT64_C(900000000)
+/* A keeper's refusal outlasts the other faults. Jobs with on_lost = hold wait until that keeper exits, which is so long
+ * after their extended lease. */
+#define REFUSAL_US (KEEPER_LINGER_MS * UINT64_C(1000))
 /* Nothing happens any more: the last lists of members are logged within this. */
 #define QUIET_US   UINT64_C(15000000)
 #define BLOCKS_MAX 8u
 
-static bool settle(struct sim *s, char why[200])
+static bool settle(struct sim *s, uint64_t limit_us, char why[200])
 {
-	uint64_t until = s->now_us + SETTLE_US;
+	uint64_t until = s->now_us + limit_us;
 
 	while (s->now_us < until) {
 		if (!sim_run(s, s->now_us + 1000000))
@@ -118,6 +126,8 @@ static bool life_of_a_cluster(const struct wish *w, uint64_t seed, uint64_t *has
 	if (w->owners)
 		owners_open(s, w->owners, NULL);
 	s->has_shortages = w->shortages;
+	if (w->always)
+		always_open(s);
 	s->wish.picky = w->picky;
 	s->wish.gangs = w->gangs;
 	for (uint32_t i = 0; i < s->hosts && w->picky; i++)
@@ -139,7 +149,8 @@ static bool life_of_a_cluster(const struct wish *w, uint64_t seed, uint64_t *has
 		chaos_heal(s);
 	s->faults_ended = true;
 	uint64_t healed = s->now_us;
-	good = good && settle(s, why) && crier_is_heard(s, why);
+	good = good && settle(s, SETTLE_US + (w->refusals ? REFUSAL_US : 0), why) &&
+	       crier_is_heard(s, why);
 	*hash = s->hash;
 	if (s->broken)
 		printf("seed %llu: at %.3f s: %s: %s\n", (unsigned long long)seed,
@@ -191,6 +202,11 @@ static int many_lives(const struct wish *w)
 		printf("sim: %llu stops for a shortage were recorded\n",
 		       (unsigned long long)shortages_recorded_count());
 		failed += shortages_recorded_count() == 0;
+	}
+	if (w->always) {
+		printf("sim: %llu attempts followed another of their name\n",
+		       (unsigned long long)always_successor_count());
+		failed += always_successor_count() == 0;
 	}
 	if (w->restarts && w->gangs) {
 		printf("sim: %llu tasks were given back and sent again\n",
@@ -334,7 +350,17 @@ static int agent_churn(const struct wish *w, uint32_t faults)
 	int bad = 0;
 
 	for (uint64_t i = 0; i < w->seeds; i++)
-		bad |= !agents_run(w->seed + i, (uint32_t)w->hosts, faults, w->loud);
+		bad |= !agents_run(w->seed + i, (uint32_t)w->hosts, faults, w->secure, w->always,
+				   w->loud);
+	return bad;
+}
+
+static int holders(const struct wish *w, bool (*scenario)(uint64_t, uint32_t, bool), uint32_t count)
+{
+	int bad = 0;
+
+	for (uint64_t i = 0; i < w->seeds; i++)
+		bad |= !scenario(w->seed + i, count, w->loud);
 	return bad;
 }
 
@@ -361,7 +387,7 @@ static int mixed_seeds(const struct wish *w)
 {
 	if (w->store || w->secure || w->gangs || w->picky || w->owners || w->uploads ||
 	    w->results || w->leaves || w->retention || w->checkpoints || w->clocks || w->refusals ||
-	    w->restarts || w->shortages || w->output) {
+	    w->restarts || w->shortages || w->always || w->output) {
 		fprintf(stderr, "sim: with --mix, the seed chooses the features and the store\n");
 		return 64;
 	}
@@ -386,7 +412,7 @@ int main(int argc, char **argv)
 	bool growing = false;
 	uint64_t twins = 0, hours = 0;
 	uint32_t crowded = 0, rounds = 0, outages = 0, entries = 0, saturated = 0, shared = 0;
-	uint32_t churn = 0, sharers = 0;
+	uint32_t churn = 0, sharers = 0, crashes = 0, stops = 0;
 
 	if (sodium_init() < 0)
 		return 1;
@@ -441,6 +467,12 @@ int main(int argc, char **argv)
 			w.restarts = true;
 		else if (!strcmp(word, "--shortages"))
 			w.shortages = true;
+		else if (!strcmp(word, "--always"))
+			w.always = true;
+		else if (!strcmp(word, "--holder"))
+			crashes = (uint32_t)number(next), i++;
+		else if (!strcmp(word, "--holder-stops"))
+			stops = (uint32_t)number(next), i++;
 		else if (!strcmp(word, "--secure"))
 			w.secure = true;
 		else if (!strcmp(word, "--rights"))
@@ -494,8 +526,9 @@ int main(int argc, char **argv)
 		return !fair_share_run(w.seed, shared, w.seconds, w.picky);
 	if (saturated)
 		return !saturate_run(w.seed, saturated, w.seconds);
-	if (w.secure && (hours || rounds || outages || entries || crowded || twins || churn)) {
-		fprintf(stderr, "sim: --secure applies only to seeded runs, --kept and --grow\n");
+	if (w.secure && (hours || rounds || outages || entries || crowded || twins)) {
+		fprintf(stderr,
+			"sim: --secure applies only to seeded runs, --kept, --grow and --agents\n");
 		return 64;
 	}
 	if (hours)
@@ -524,6 +557,10 @@ int main(int argc, char **argv)
 		return replacements(&w, rounds);
 	if (churn)
 		return agent_churn(&w, churn);
+	if (crashes)
+		return holders(&w, always_holder_run, crashes);
+	if (stops)
+		return holders(&w, always_stops_run, stops);
 	if (outages)
 		return health_reports(&w, outages);
 	if (entries)

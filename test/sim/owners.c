@@ -23,6 +23,7 @@ struct tracked_job {
 	uint32_t owner;
 	bool has_started;
 	struct holdings held;
+	bool is_always;
 };
 
 struct owners {
@@ -255,6 +256,7 @@ static bool competes_for_share(const struct owners *all, uint32_t owner)
 	return false;
 }
 
+/* A job with `always` counts only the others of its kind. */
 static struct holdings holdings_at_start(const struct sim *s, const struct tracked_job *started)
 {
 	const struct owners *all = s->owners;
@@ -262,7 +264,7 @@ static struct holdings holdings_at_start(const struct sim *s, const struct track
 
 	for (const struct tracked_job *job = all->jobs; job < all->jobs + all->job_count; job++)
 		if (job != started && job->owner == started->owner && job->held.running &&
-		    truth_may_have_vacated(s, job->id))
+		    (truth_may_have_vacated(s, job->id) || (started->is_always && !job->is_always)))
 			add(&held, &job->held, -1);
 	return held;
 }
@@ -320,7 +322,9 @@ static void record_job(struct sim *s, const struct job *job)
 	if (i == 0) {
 		GROW(all->jobs, all->job_capacity, all->job_count + 1, 64);
 		all->jobs[all->job_count] =
-			(struct tracked_job){.id = job->id, .owner = job->uid - OWNER_FIRST_UID};
+			(struct tracked_job){.id = job->id,
+					     .owner = job->uid - OWNER_FIRST_UID,
+					     .is_always = job->spec.always};
 		i = ++all->job_count;
 		if (!job_is_element(job))
 			check_admission(s, &all->jobs[i - 1], job);

@@ -145,8 +145,10 @@ bool replace_run(uint64_t seed, uint32_t machines, uint32_t schedulers, uint32_t
 	must(fleet.machines);
 	s->loud = loud;
 	s->snapshot_every = 256u << 10; /* so that new schedulers catch up from a snapshot */
-	for (uint32_t i = 0; i < s->hosts; i++)
+	for (uint32_t i = 0; i < s->hosts; i++) {
 		s->host[i].config.on_stop = seed % 2 ? ON_STOP_HOLD : ON_STOP_HAND_OVER;
+		s->host[i].config.hold_timeout_s = ON_STOP_HOLD_S;
+	}
 	for (uint32_t i = 0; i < machines; i++) {
 		fleet.machines[i] = i;
 		host_start(s, &s->host[i]);

@@ -343,7 +343,7 @@ static bool call_any_other_method(struct trial *t, bool permitted)
 		RPC_STATUS,     RPC_MEMBERS,     RPC_COORDINATE,         RPC_DIRECTOR_STATUS,
 		RPC_UDP_CHECK,  RPC_WORKERS,     RPC_WORKER_ADMIN,       RPC_ENROL_INFO,
 		RPC_BLOB_READ,  RPC_CREDENTIALS, RPC_CREDENTIALS_NOTICE, RPC_INPUT_LIST,
-		RPC_INPUT_READ, RPC_PROBLEMS,    RPC_PART_SOURCE};
+		RPC_INPUT_READ, RPC_PROBLEMS,    RPC_PART_SOURCE,        RPC_HTTPS_STATUS};
 
 	for (size_t i = 0; i < sizeof(methods); i++)
 		if (!memchr(for_workers, methods[i], sizeof(for_workers)) &&

@@ -5,6 +5,7 @@
 
 #include "core/base/must.h"
 #include "core/proto/credentials.h"
+#include "test/sim/agents.h"
 
 struct secure_cluster {
 	struct credentials founder;
@@ -34,7 +35,8 @@ void secure_enrol(struct sim *s, struct host *h)
 
 	if (!s->secure || files_have(h->files, CREDENTIALS_FILE))
 		return;
-	credentials_issue(&s->secure->founder, h->identity.public_key, (uint8_t)h->config.role,
+	credentials_issue(&s->secure->founder, h->identity.public_key,
+			  h->agent.is_spare ? ROLE_SCHEDULER : (uint8_t)h->config.role,
 			  &s->secure->issued);
 	buffer_init(&file, CREDENTIALS_MAX);
 	enum err err = credentials_encode(&s->secure->issued, &file);
@@ -51,12 +53,12 @@ struct certificate secure_certify(const struct sim *s, const uint8_t key[32], ui
 
 struct host *secure_user_host(struct sim *s, struct host *h)
 {
-	if (!s->secure || (h->config.role & ROLE_SCHEDULER))
+	if (!s->secure || agents_is_scheduler(h))
 		return h;
 	for (uint32_t i = 0; i < s->hosts; i++) {
 		struct host *other = &s->host[s->secure->redirects++ % s->hosts];
 
-		if (other->config.role & ROLE_SCHEDULER)
+		if (agents_is_scheduler(other))
 			return other;
 	}
 	return h;

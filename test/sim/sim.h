@@ -207,6 +207,7 @@ struct sim {
 	uint32_t local_uid;            /* of new local clients, if `secure` or `owners` is set */
 	const char *local_account;     /* its name, or NULL */
 	struct truth *truth;
+	struct always *always;                /* NULL if no job has `always` or a lease */
 	struct reservations *reservations;    /* NULL if no job has a size */
 	struct owners *owners;                /* NULL if all jobs have one owner and no limits */
 	struct mix *mix;                      /* NULL without --mix */
@@ -292,6 +293,7 @@ enum happening_kind {
 	HAPPEN_DIALED,
 	HAPPEN_STREAM, /* bytes or the end are due at one end of a stream */
 	HAPPEN_READ,   /* they have lain there since whose stream it is fell asleep */
+	HAPPEN_ACKED,  /* the answer to EFFECT_CHECK_LINK */
 	HAPPEN_DISK,   /* the next operation of a lane is done */
 	HAPPEN_VERIFIED,
 	HAPPEN_RESOLVED,
@@ -333,6 +335,7 @@ uint8_t *sim_copy(struct bytes b);
 void wire_packet(struct sim *s, struct host *from, const struct effect *e);
 void wire_dial(struct sim *s, struct host *from, const struct effect *e);
 void wire_output(struct sim *s, struct host *from, const struct effect *e);
+void wire_check(struct sim *s, struct host *from, const struct effect *e);
 void wire_hangup(struct sim *s, struct host *from, uint64_t conn);
 void wire_happens(struct sim *s, const struct happening *h);
 /* It is about a stream that was not accepted yet. */
@@ -409,10 +412,15 @@ void keeper_agent_gone(struct sim *s, struct host *h);
 void keeper_kill(struct sim *s, struct host *h); /* kill -9: its direct children die with it */
 /* The keeper and its jobs run on, but no agent reaches it again, as after a data directory's move. */
 void keeper_refuse_agent(struct sim *s, struct host *h);
+/* Whether the keepers that start from now on are of the previous release, which has no own leases. */
+void keeper_install(struct host *h, bool is_previous);
+/* The keeper that runs counts as outdated for the next agent. */
+void keeper_outdate(struct host *h);
 void keeper_power_lost(struct sim *s, struct host *h);
 /* How many attempts of this job run anywhere now, frozen machines left out. */
 uint32_t household_running(const struct sim *s, struct id job);
 bool household_runs(const struct sim *s, struct attempt a);
+bool household_knows_own_leases(const struct host *h);
 uint32_t household_started(const struct sim *s);
 /* Of a machine that has been awake for a moment: the lease has had its say. */
 void household_thawed(struct sim *s, struct host *h);

@@ -17,6 +17,7 @@
 #include "sched/state/batch.h"
 #include "sched/store/embedded/internal.h"
 #include "sched/store/external/internal.h"
+#include "test/sim/agents.h"
 #include "test/sim/clocks.h"
 #include "test/sim/file_checks.h"
 #include "test/sim/gangs.h"
@@ -710,7 +711,7 @@ void truth_compare(struct sim *s, struct host *h)
 	struct bytes key = {0}, value, mine;
 	size_t seen = 0;
 
-	if (!(h->config.role & ROLE_SCHEDULER) ||
+	if (!agents_is_scheduler(h) ||
 	    store_status(h->node->store).stats.applied != s->truth->count)
 		return;
 	while (kv_next(map, key, &key, &value) == OK) {

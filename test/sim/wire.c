@@ -9,6 +9,7 @@
 #include "core/base/limits.h"
 #include "core/base/must.h"
 #include "net/transport/link.h"
+#include "test/sim/agents.h"
 #include "test/sim/cuts.h"
 #include "test/sim/output_client.h"
 #include "test/sim/sim.h"
@@ -286,7 +287,7 @@ static bool door_of(const struct host *h, uint16_t port, enum listener_kind *doo
 		: port == h->addr.port + VIEW_PORT_STEP ? LISTENER_SCHEDULERS
 							: LISTENER_ALL;
 	if (*door == LISTENER_SCHEDULERS)
-		return h->config.role & ROLE_SCHEDULER;
+		return agents_is_scheduler(h);
 	return *door == LISTENER_RPC || port == h->addr.port + 2 * VIEW_PORT_STEP;
 }
 
@@ -341,6 +342,29 @@ void wire_output(struct sim *s, struct host *from, const struct effect *e)
 		s->host[t->end[!side].host - 1].stream_writes++;
 	if (t && t->end[side].open)
 		due(s, t, !side, sim_copy(e->stream.body), e->stream.body.len);
+}
+
+/* The kernel of a stopped agent acknowledges what arrives. That of a frozen machine does not. */
+void wire_check(struct sim *s, struct host *from, const struct effect *e)
+{
+	const struct peer *peer = &e->frame.peer;
+	int side = 0;
+	const struct stream *t = stream_at(s, from, peer->link, &side);
+
+	if (!t || !t->end[side].open || !t->end[!side].open)
+		return;
+	const struct side *near = &t->end[side];
+	const struct host *to = &s->host[t->end[!side].host - 1];
+
+	if (near->passed < near->sent || near->stalled_us || to->frozen_until > s->now_us)
+		return;
+	sim_later(s, 0,
+		  (struct happening){.kind = HAPPEN_ACKED,
+				     .host = from->index,
+				     .life = from->life,
+				     .a = e->frame.purpose,
+				     .bytes = sim_copy(bytes_of(peer, sizeof(*peer))),
+				     .len = sizeof(*peer)});
 }
 
 void wire_hangup(struct sim *s, struct host *from, uint64_t conn)

@@ -10,6 +10,7 @@
 #include "net/node/node.h"
 #include "test/database/model.h"
 #include "test/sim/agents.h"
+#include "test/sim/always.h"
 #include "test/sim/database.h"
 #include "test/sim/idle.h"
 #include "test/sim/output_client.h"
@@ -222,6 +223,9 @@ static void carry_out(struct sim *s, struct host *h, const struct effect *e)
 	case EFFECT_HANGUP:
 		wire_hangup(s, h, e->stream.conn);
 		break;
+	case EFFECT_CHECK_LINK:
+		wire_check(s, h, e);
+		break;
 	case EFFECT_APPEND:
 	case EFFECT_SYNC:
 	case EFFECT_PUT:
@@ -387,7 +391,6 @@ void host_start(struct sim *s, struct host *h)
 		.addr = h->addr,
 		.schema_version = h->level,
 		.self_restarted = h->again,
-		.agent = h->agent,
 	};
 
 	if (h->node || s->now_us < h->away_until_us)
@@ -402,6 +405,7 @@ void host_start(struct sim *s, struct host *h)
 	h->stopped_until = 0;
 	h->ready = h->again = false;
 	agents_choose_role(h);
+	start.agent = h->agent;
 	secure_enrol(s, h);
 	put_u32(start.machine_id, h->index);
 	memcpy(start.kernel_boot_id, h->machine_boot, sizeof(start.kernel_boot_id));
@@ -546,6 +550,12 @@ void host_happens(struct sim *s, struct host *h, struct happening *what)
 	case HAPPEN_STREAM:
 	case HAPPEN_READ:
 		wire_happens(s, what);
+		break;
+	case HAPPEN_ACKED:
+		e.kind = EVENT_LINK_ACKED;
+		memcpy(&e.link.peer, what->bytes, sizeof(e.link.peer));
+		e.link.purpose = (enum link_purpose)what->a;
+		host_tell(s, h, &e);
 		break;
 	case HAPPEN_DISK:
 		disk_happens(s, h, what);
@@ -730,6 +740,7 @@ void sim_found(struct sim *s, uint32_t host)
 
 void sim_close(struct sim *s)
 {
+	always_close(s);
 	for (uint32_t i = 0; i < s->hosts; i++) {
 		node_close(s->host[i].node);
 		for (enum view v = 0; v < VIEW_COUNT; v++)

@@ -123,5 +123,6 @@ const struct stable stables[] = {
 	{"birth-2000", 2000, birth, 0, 0, false},   {"churn-2000", 2000, churn, 0, 0, false},
 	{"churn-19000", 19000, churn, 0, 0, false}, {"events", 1000, events, 200, 0, false},
 	{"flood", 200, flood, 0, 0, false},         {"near", 300, near, 0, 0, false},
+	{"stall", 1000, stall, 0, 0, false},
 };
 const uint32_t stable_count = sizeof(stables) / sizeof(stables[0]);

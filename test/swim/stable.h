@@ -14,6 +14,7 @@ struct stable {
 bool events(const struct stable *t, const struct swim_config *config, uint64_t seed);
 bool flood(const struct stable *t, const struct swim_config *config, uint64_t seed);
 bool churn(const struct stable *t, const struct swim_config *config, uint64_t seed);
+bool stall(const struct stable *t, const struct swim_config *config, uint64_t seed);
 bool near(const struct stable *t, const struct swim_config *config, uint64_t seed);
 
 extern const struct stable stables[];

@@ -225,6 +225,21 @@ static void carry_post(struct world *w, uint32_t from, const struct effect *e)
 	       w->now_us + 3 * way(w, from, to));
 }
 
+static void carry_check(struct world *w, uint32_t from, const struct effect *e)
+{
+	const struct member *member = swim_find(w->node[from].swim, e->frame.peer.id);
+	const struct event event = {.kind = EVENT_LINK_ACKED,
+				    .link = {.peer = e->frame.peer, .purpose = e->frame.purpose}};
+
+	if (member == NULL)
+		return;
+	const uint32_t to = at_addr(w, member->info->addr);
+
+	if (w->node[to].blocked && w->node[to].kernel_acks && !is_lost(w, from, to) &&
+	    !is_lost(w, to, from))
+		parcel_put(w, parcel_new(from, &event, BYTES("")), w->now_us);
+}
+
 static void carry_tell(struct world *w, uint32_t at, const struct effect *e)
 {
 	if (w->told != NULL)
@@ -256,6 +271,8 @@ static void carry(struct world *w, uint32_t from, const struct effect *e)
 		carry_datagram(w, from, e);
 	} else if (e->kind == EFFECT_FRAME) {
 		carry_post(w, from, e);
+	} else if (e->kind == EFFECT_CHECK_LINK) {
+		carry_check(w, from, e);
 	} else if (e->kind == EFFECT_NOTIFY) {
 		carry_tell(w, from, e);
 	} else if (e->kind == EFFECT_LOG) {

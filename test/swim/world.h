@@ -21,13 +21,14 @@ struct held {
 };
 
 struct node {
-	struct swim *swim;      /* NULL: dead */
-	bool host_dead;         /* nobody says for it that its ports are closed */
-	bool blocked;           /* messages wait before they are sent and after they came */
-	struct held in, out;    /* datagrams that came, and whatever is to go */
-	struct held streams;    /* frames that came: each has a reader of its own */
-	uint64_t in_free_us;    /* when what had waited is worked off */
-	uint32_t at_door;       /* a bit for each of its threads that waits with what it says */
+	struct swim *swim;   /* NULL: dead */
+	bool host_dead;      /* nobody says for it that its ports are closed */
+	bool blocked;        /* messages wait before they are sent and after they came */
+	bool kernel_acks;    /* while it is blocked; the papers' anomalies have no such evidence */
+	struct held in, out; /* datagrams that came, and whatever is to go */
+	struct held streams; /* frames that came: each has a reader of its own */
+	uint64_t in_free_us; /* when what had waited is worked off */
+	uint32_t at_door;    /* a bit for each of its threads that waits with what it says */
 	uint64_t stalled_us[3]; /* when those would have had their next turns */
 	uint32_t deaf, dumb;    /* permille of what is lost on the way in, and out */
 };

@@ -45,7 +45,7 @@ class RunningJob:
     def __init__(self, machine, options="", client=None):
         self.machine = machine
         self.client = client or machine
-        self.marker = f"/tmp/job-{next(self.numbers)}"
+        self.marker = f"/var/tmp/job-{next(self.numbers)}"
         script = f"echo $$ >{self.marker}; until [ -e {self.marker}.go ]; do sleep 1; done; echo finished $$"
         self.id = self.client.root(f"witan submit --on-lost fail {options} -- sh -c {shlex.quote(script)} 2>/dev/null")
         self.pid = machine.until(f"cat {self.marker}", r"\d")

@@ -27,7 +27,7 @@ def job(a: Machine, user: str, script: str, options: str = "", code: int = 0) ->
 
 
 def test_join_turns_the_launcher_on(a: Machine, b: Machine) -> None:
-    a.run(f"{checks.INSTALL} && sudo witan init --secure --in_process_worker=no --discovery=none")
+    a.run(f"{checks.INSTALL} && sudo witan init --in_process_worker=no --discovery=none")
     b.run(f"{checks.INSTALL} && sudo witan join {a.root('witan invite 2>/dev/null')} --slots=4 "
           f"--discovery=static --seeds={a.address} --job_account=submitter")
     for machine in (a, b):
@@ -109,13 +109,16 @@ def release_holder(a: Machine, b: Machine, holder: str) -> None:
 
 
 def check_memory_hogs(a: Machine, b: Machine, megabytes: int) -> None:
-    holder = start_holder(a, b, megabytes)
+    """Beside a large job, a leak is stopped and queued again. It fails once it runs alone."""
     for script in ("tail /dev/zero", "for i in $(seq 40); do head -c 30M /dev/zero | tail | sleep 600 & done; wait"):
+        holder = start_holder(a, b, megabytes)
         hog = submit(a, "bob", f"echo kept >out; {script}", "--download out")
+        a.until(f"witan job attempts {hog}", "shortage")
+        release_holder(a, b, holder)
+        assert ended_row(a, holder)["attempt"] == 1
         row = ended_row(a, hog)
         assert "had reserved none" in row["reason"] and row["peak_memory_bytes"] > 20 << 20, row
         expect(a.run(f"witan job fetch {hog} --to {hog} && cat {hog}/out", user="bob"), "^kept$")
-    release_holder(a, b, holder)
 
 
 def test_job_that_exhausts_the_machines_memory_pays(a: Machine, b: Machine) -> None:
@@ -134,9 +137,10 @@ def test_job_that_fills_the_disk_pays(a: Machine, b: Machine) -> None:
     b.root("fallocate -l $(($(df -B1 --output=avail / | tail -1) - (900 << 20))) /fill")
     holder = start_holder(a, b, 1, "head -c 500M /dev/zero >held")
     hog = submit(a, "bob", "echo kept >out; cat /dev/zero >large; sleep 600", "--download out")
+    a.until(f"witan job attempts {hog}", "shortage")  # the holder is larger, so it fails only once it runs alone
+    release_holder(a, b, holder)
     assert "filling its worker's disk" in ended_row(a, hog)["reason"]
     expect(a.run(f"witan job fetch {hog} --to {hog} && cat {hog}/out", user="bob"), "^kept$")
-    release_holder(a, b, holder)
     assert a.run(f"witan logs {earlier} | wc -l", user="alice") == "5000"
 
     job(a, "bob", "head -c 300M /dev/zero >large; cp large /nfs/ops/")  # the share is not this worker's disk

@@ -56,4 +56,4 @@ def test_user_unit_keeps_jobs_over_a_restart_and_returns_at_boot(a):
 
 def test_init_points_to_the_way_from_agents(a):
     expect(a.root("witan init 2>&1; echo exit=$?"), "From agents to services.*\nexit=1$")
-    a.root("test ! -e /etc/witan/keyring")
+    a.root("test ! -e /etc/witan/keyring && test ! -e /var/lib/witan/scheduler/credentials")

@@ -74,13 +74,13 @@ def check_container(a: Machine, user: str, account: str) -> None:
 
 def test_images_run_as_the_nodes_user(a: Machine) -> None:
     start_registry(a)
-    a.run(checks.INSTALL + " && sudo witan init --in_process_worker=yes --slots=4 --discovery=none")
+    a.run(checks.INSTALL + " && sudo witan init --shared-key --in_process_worker=yes --slots=4 --discovery=none")
     a.until("witan doctor | cat", "^images +ok")
     check_container(a, "root", a.root("id -u witan"))
 
 
 def test_container_outlives_the_agent(a: Machine) -> None:
-    running = checks.RunningJob(a, f"--image {IMAGE} --mount /tmp:/tmp")
+    running = checks.RunningJob(a, f"--image {IMAGE} --mount /var/tmp:/var/tmp")
     checks.restart(a, "scheduler")
     expect(a.root(f"witan job exec {running.id} -- ls /locked"), "^file$")
     running.finish()
@@ -88,7 +88,7 @@ def test_container_outlives_the_agent(a: Machine) -> None:
 
 def test_each_owner_has_a_cache_of_its_own(a: Machine) -> None:
     a.root("witan secure --yes && useradd -mG witan ci")
-    a.until("witan doctor | cat", "^isolation +ok")
+    a.until("witan doctor | cat", "^isolation +ok: every owner's")
     uid = a.run("witan run -- id -u 2>/dev/null", user="ci")
     check_container(a, "ci", uid)
     expect(checks.job(a, f"ls {CACHE}/{uid}", code=2), "Permission denied")

@@ -44,7 +44,7 @@ def install(machine):
 def test_init_checks_the_database_first(a, b):
     start_etcd(b)
     install(a)
-    init = f"witan init --secure --cluster production {STORE}"
+    init = f"witan init --cluster production {STORE}"
     expect(a.run(f"sudo WITAN_ETCD_PASSWORD=wrong {init}", code=77), "password")
     a.run(f"{SUDO} {init}")
     expect(job(a, "id -un && ! env | grep ETCD"), "^witan-0$")

@@ -67,6 +67,7 @@ def test_dev_and_the_remote_cli_run_from_a_home_directory(a):
     fingerprint = expect(a.run(f"{local} {witan} certificate"), r"sha256:\w+")[0]
     a.run(f"{local} {witan} token create test --role operator | "
           f"{witan} login --token-stdin --address {address} --ca-fingerprint {fingerprint}")
+    a.run(f"{local} {witan} user link test {USER}")  # without root, Debian 12's kernel cannot isolate a token's job
     expect(a.run(f"{witan} run -- id -un"), f"^{USER}$")
     a.run(f"{witan} logout && kill {pid}")
     checks.no_process_left(a)
@@ -74,7 +75,7 @@ def test_dev_and_the_remote_cli_run_from_a_home_directory(a):
 
 def test_installed_node_runs_isolated_jobs(a):
     a.run(f"sudo {UNPACKED}/install && rm -r {UNPACKED} && sudo usermod -aG witan {USER}")
-    a.run("sudo witan init --secure --discovery=none --slots=4")
+    a.run("sudo witan init --discovery=none --slots=4")
     a.until("witan workers", r"\bconnected")
     checks.kernel_enforces_limits(a)
     checks.reload_works(a, "scheduler")

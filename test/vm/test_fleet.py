@@ -169,9 +169,9 @@ def test_setting_is_previewed_and_then_reloaded(a, b, c, d):
 
 
 def test_incompatible_worker_fails_the_run(a, b, c, d):
-    output = play(a.rootfs, CURRENT, f"--limit d {WITH_SLURM}", fails=True, lease_s=77)
-    expect(output, r"(?s)^TASK \[Check that no worker.*^fatal: \[d\].*lease_s")
-    d.root("sed -i /^lease_s/d /etc/witan/witan.conf && systemctl restart worker")
+    output = play(a.rootfs, CURRENT, f"--limit d {WITH_SLURM}", fails=True, suspicion_beta=5)
+    expect(output, r"(?s)^TASK \[Check that no worker.*^fatal: \[d\].*suspicion_beta")
+    d.root("sed -i /^suspicion_beta/d /etc/witan/witan.conf && systemctl restart worker")
 
 
 def test_reinstalled_first_scheduler_joins_the_old_cluster(a, b, c, d):

@@ -27,7 +27,7 @@ def test_isolated_job_opens_only_its_gpus(a):
     a.run(checks.INSTALL)
     # The agent's unit mounts a new /proc. A real driver's files are in every one.
     a.drop_in("scheduler", "BindReadOnlyPaths=/run/driver:/proc/driver")
-    a.run("sudo witan init --secure --in_process_worker=yes --discovery=none --resources=auto")
+    a.run("sudo witan init --in_process_worker=yes --discovery=none --resources=auto")
     a.root("useradd -mG witan ci")
     expect(a.root("witan doctor", code=1), "/dev/nvidia-uvm is missing")
     check_devices(a)

@@ -52,7 +52,7 @@ def test_hooks_run_as_the_agent_around_an_isolated_job(a: Machine, b: Machine) -
     for machine in (a, b):
         machine.run(checks.INSTALL)
         machine.root("useradd -u 1501 -m -s /bin/bash -G witan alice")
-    a.root("witan init --secure --in_process_worker=no --discovery=none")
+    a.root("witan init --in_process_worker=no --discovery=none")
     b.root(f"install -d -m 777 /srv/hooks && install -m 666 /dev/null /srv/hooks/log && "
            f"printf %s {shlex.quote(HOOK)} >/usr/local/bin/hook && chmod 755 /usr/local/bin/hook && sync")
     b.root(f"witan join {a.root('witan invite 2>/dev/null')} --slots=2 --discovery=static --seeds={a.address} "

@@ -24,7 +24,7 @@ def setup(release: Any) -> Any:
 
 
 def test_settings_raise_hard_limits_while_jobs_run(a: Machine) -> None:
-    a.run(f"{checks.INSTALL} && sudo witan init --secure --discovery=none --slots=4 --job_account=submitter "
+    a.run(f"{checks.INSTALL} && sudo witan init --discovery=none --slots=4 --job_account=submitter "
           "--job_root=yes")
     a.root("useradd -u 1501 -m -s /bin/bash -G witan alice")
     a.until("witan doctor", "^accounts +ok")

@@ -35,7 +35,7 @@ def test_worker_pod_is_ready_only_after_it_has_joined(image):
     output = image.run(f"""set -e
         await() {{ timeout 60 sh -c "until $1; do sleep 0.1; done" >/dev/null 2>&1; }}
         export WITAN_CONFIG=/tmp/pod/witan.conf WITAN_PRIVATE_IP_SELECTOR=127.0.0.1/32 WITAN_DISCOVERY=none
-        WITAN_DATA_DIR=/tmp/pod/scheduler witan init --no-start >/dev/null
+        WITAN_DATA_DIR=/tmp/pod/scheduler witan init --shared-key --no-start >/dev/null
         export WITAN_DATA_DIR=/tmp/pod/worker
         witan worker --name=pod --private_port=8082 --discovery=exec --discovery_exec='/bin/echo 127.0.0.1:8081' &
         await 'witan status -o jsonl | grep passed'

@@ -1,13 +1,15 @@
-"""Two users on a cluster that `witan secure` converts: scheduler a and worker b both run their jobs."""
+"""A job has no more access than its submitter, before and after `witan secure`. Scheduler a and worker b run jobs."""
 import shlex
 
 import checks
 from checks import RunningJob, job
 from machine import machines
-from support import expect
+from support import USER, expect
 
 KEEPER = "witan-keeper@worker"
 ON_B = "--on host=b"
+OWN_ACCESSES = {"cluster's keys", "node's key", "settings", "socket", "signal agent", "signal keeper",
+                "other's workdir", "other's output", "other's /tmp on disk", "machine's /tmp"}
 HANDLER = """#!/bin/sh -e
 mkdir -p /tmp/handler && chmod g+s /tmp/handler && nice tar -cf /tmp/handler/etc.tar -C /etc hosts
 ip -br address && df / && systemctl is-active worker
@@ -19,7 +21,8 @@ def setup(release):
 
 
 def test_agent_units_are_hardened(a, b):
-    a.run(checks.INSTALL + " && sudo witan init --in_process_worker=yes --slots=4 --labels=host=a --discovery=none")
+    a.run(checks.INSTALL + " && sudo witan init --shared-key --in_process_worker=yes --slots=4 --labels=host=a "
+          "--discovery=none")
     b.root(f"printf %s {shlex.quote(HANDLER)} >/opt/handler && chmod +x /opt/handler")
     b.root("echo 0 >/proc/sys/kernel/unprivileged_userns_clone")
     b.run(f"{checks.INSTALL} && sudo witan join {a.root('witan invite')} --role worker --slots=4 --labels=host=b "
@@ -30,46 +33,105 @@ def test_agent_units_are_hardened(a, b):
     a.until(f"witan query check {ON_B} --timeout 60s", "active")
 
 
+class Submitter:
+    """Runs witan on scheduler a: as a local account, or over HTTPS with a new token of `role`."""
+
+    def __init__(self, a, name, role=None):
+        self.a, self.name = a, name
+        self.account, self.variables = name, ""
+        self.is_admin = name == "root" or role == "admin"
+        if role:
+            token = a.root(f"witan token create {name} --role {role} 2>/dev/null")
+            fingerprint = expect(a.until("witan certificate"), r"sha256:\w+")[0]
+            self.account = USER
+            self.variables = f"WITAN_ADDRESS={a.address} WITAN_CA_FINGERPRINT={fingerprint} WITAN_TOKEN={token}"
+
+    def witan(self, arguments, code=0):
+        return self.a.run(f"{self.variables} witan {arguments} 2>/dev/null", code, self.account)
+
+
+def list_accesses(machine, role, key_file, pid, workdir):
+    """Commands by name. `pid` and `workdir` are those of another owner's job. Root checks that the targets exist."""
+    agent, keeper = machine.root(f"systemctl show --value -p MainPID {role} witan-keeper@{role}").split()
+    scratch, = machine.root("touch /tmp/of-machine && find /var/lib/witan -name scratch").split()
+    accesses = {
+        "cluster's keys": f"cat {key_file}",
+        "node's key": f"cat /var/lib/witan/{role}/node.key",
+        "settings": "cat /etc/witan/witan.conf",
+        "socket": f"witan members --config=/dev/null --socket=/run/witan/{role}.sock",
+        "signal agent": f"kill -0 {agent}",
+        "signal keeper": f"kill -0 {keeper}",
+        "signal other job": f"kill -0 {pid}",
+        "other's secret": f"cat /proc/{pid}/fd/3",
+        "other's environment": f"cat /proc/{pid}/environ",
+        "other's workdir": f"cat {workdir}/file",
+        "other's output": f"cat {workdir.removesuffix('work')}out",
+        "other's /tmp on disk": f"cat {scratch}",
+        "other's /tmp in /proc": f"cat /proc/{pid}/root/tmp/scratch",
+        "machine's /tmp": "cat /tmp/of-machine",
+    }
+    machine.root(f"({' && '.join(accesses.values())}) >/dev/null")
+    return accesses | {"other's /tmp": "cat /tmp/scratch", "own limit": f"echo max >{checks.OWN_CGROUP}/memory.max"}
+
+
+def allowed_accesses(submitter, on, accesses):
+    """A job tries each. A failure counts only if it is a refusal, or a file in /tmp that the job does not see."""
+    script = "; ".join(f"echo $( ({command}) 2>&1 >/dev/null && echo allowed)" for command in accesses.values())
+    lines = submitter.witan(f"run {on} -- sh -c {shlex.quote(script)}").splitlines()
+    results = dict(zip(accesses, lines, strict=True))
+    for name, result in results.items():
+        expect(f"{name}: {result}", r"(?i): allowed$|permission denied|not permitted|cat: /tmp/\S+ No such file")
+    return {name for name, result in results.items() if result == "allowed"}
+
+
+def check_accesses(machine, role, key_file, neighbour, own, isolated):
+    """Jobs of the submitters in `own` have the access of the node's user, and those in `isolated` have none."""
+    on = f"--on host={machine.name}"
+    script = "umask 0; chmod -f 777 . /tmp; echo private | tee file /tmp/scratch && echo $$ $PWD && exec sleep 3000"
+    victim = neighbour.witan(f"submit {on} --secret A=- -- sh -c {shlex.quote(script)} <<<example")
+    pid, workdir = neighbour.a.until(f"witan logs {victim}", "/work$").split()[-2:]
+    accesses = list_accesses(machine, role, key_file, pid, workdir)
+    for submitter in own:
+        missing = OWN_ACCESSES - allowed_accesses(submitter, on, accesses)
+        assert not missing, f"the job of {submitter.name} on the {role} lacks {missing}"
+    for submitter in isolated:
+        allowed = allowed_accesses(submitter, on, accesses)
+        assert not allowed, f"the job of {submitter.name} on the {role} has {allowed}"
+        if not submitter.is_admin:
+            submitter.witan(f"logs {victim}", code=77)
+            submitter.witan(f"job cancel {victim}", code=77)
+    expect(neighbour.witan(f"logs {victim}"), "^private$")
+    neighbour.witan(f"job cancel {victim}")
+    machine.until(f"test ! -e /proc/{pid} && ! find /var/lib/witan -name file -o -name scratch | grep .")
+
+
+def test_shared_key_mode_isolates_the_jobs_of_tokens(a, b):
+    """Local users can read the key themselves."""
+    a.root("useradd -mG witan ci && useradd -mG witan ops")
+    neighbour = Submitter(a, "neighbour", "operator")
+    local = [Submitter(a, "root"), Submitter(a, "ops")]
+    tokens = [Submitter(a, f"shared-{role}", role) for role in ("operator", "admin")]
+    for machine, role in (a, "scheduler"), (b, "worker"):
+        check_accesses(machine, role, "/etc/witan/keyring", neighbour, own=local, isolated=tokens)
+        machine.until("witan doctor", "^isolation +ok: other users' jobs are isolated")
+
+
 def test_conversion_isolates_new_jobs_and_keeps_running_ones(a, b):
     running = RunningJob(b, ON_B, client=a)
     expect(job(a, "id -un", ON_B), "^witan$")
     a.root("witan secure --yes")
     for machine in (a, b):
         expect(job(a, "id -un", f"--on host={machine.name}"), "^witan-0$")
-        machine.until("witan doctor", "^isolation +ok")
+        machine.until("witan doctor", "^isolation +ok: every owner's jobs are isolated")
     running.finish()
-    a.root("useradd -mG witan ci && useradd -mG witan ops")
 
 
-def check_separation(a, machine, role):
-    on = f"--on host={machine.name}"
-    script = "chmod 777 . && echo private | tee file && echo $$ $PWD >/tmp/ci && exec sleep 600"
-    victim = a.run(f"echo example | witan submit {on} --secret A=- -- sh -c {shlex.quote(script)} 2>/dev/null",
-                   user="ci")
-    pid, workdir = machine.until("cat /tmp/ci", "work").split()
-    agent, keeper = machine.root(f"systemctl show --value -p MainPID {role} witan-keeper@{role}").split()
-    files = [f"/var/lib/witan/{role}/credentials", f"/var/lib/witan/{role}/node.key", "/etc/witan/witan.conf",
-             f"/proc/{pid}/fd/3", f"/proc/{pid}/environ", f"{workdir}/file", workdir.removesuffix("work") + "out"]
-    machine.root(f"cat {' '.join(files)} >/dev/null")
-    attempts = [*(f"cat {file}" for file in files), *(f"kill -0 {target}" for target in (agent, keeper, pid)),
-                f"witan invite --config=/dev/null --socket=/run/witan/{role}.sock",
-                f"echo max >{checks.OWN_CGROUP}/memory.max"]
-    script = "; ".join(f"echo $( ({attempt}) 2>&1)" for attempt in attempts)
-    lines = a.run(f"witan run {on} -- sh -c {shlex.quote(script)} 2>/dev/null", user="ops").splitlines()
-    for attempt, line in zip(attempts, lines, strict=True):
-        expect(f"{attempt}: {line}", "(?i)permission denied|not permitted")
-    for command in (f"logs {victim}", f"job cancel {victim}"):
-        a.run(f"witan {command}", code=77, user="ops")
-    expect(a.run(f"witan logs {victim} && witan job cancel {victim}", user="ci"), "^private$")
-    machine.until(f"test ! -e /proc/{pid} && ! find /var/lib/witan -name file | grep .")
-
-
-def test_users_are_separate_on_a_scheduler(a, b):
-    check_separation(a, a, "scheduler")
-
-
-def test_users_are_separate_on_a_worker(a, b):
-    check_separation(a, b, "worker")
+def test_secure_mode_isolates_every_job(a, b):
+    local = [Submitter(a, "root"), Submitter(a, "ops")]
+    tokens = [Submitter(a, f"secure-{role}", role) for role in ("operator", "admin")]
+    for machine, role in (a, "scheduler"), (b, "worker"):
+        key_file = f"/var/lib/witan/{role}/credentials"
+        check_accesses(machine, role, key_file, Submitter(a, "ci"), own=[], isolated=local + tokens)
 
 
 def test_local_user_is_an_operator(a, b):

@@ -2,7 +2,7 @@
 import checks
 from checks import OWN_CGROUP, RunningJob, job
 from machine import machines
-from support import TOP, expect
+from support import expect
 
 KEEPER = "witan-keeper@scheduler"
 
@@ -12,7 +12,7 @@ def setup(release):
 
 
 def test_units_are_valid(a):
-    a.run(checks.INSTALL + " && sudo witan init --slots=2")
+    a.run(checks.INSTALL + " && sudo witan init --shared-key --slots=2")
     assert a.root(f"systemd-analyze verify --man=no scheduler.service worker.service {KEEPER}.socket") == ""
     a.until("systemctl show --value -p StatusText scheduler", "^acting as director")
 
@@ -72,10 +72,10 @@ def test_jobs_get_the_agents_groups(a):
     a.until("witan run -- id -Gn; sleep 3", r"\bvideo\b")
 
 
-def test_guides_recipe_for_untrusted_jobs(a):
-    recipe = expect((TOP / "conf/guide/jobs.md").read_text(), r"^    (User=root)\n    (Capability.*)$").groups()
+def test_agent_of_root_runs_jobs_as_job_user(a):
+    capabilities = "CAP_SETUID CAP_SETGID CAP_SETPCAP CAP_CHOWN CAP_FOWNER CAP_KILL CAP_DAC_OVERRIDE"
     a.root("useradd jobs")
-    a.drop_in("scheduler", *recipe, "Environment=WITAN_JOB_USER=jobs")
+    a.drop_in("scheduler", "User=root", f"CapabilityBoundingSet={capabilities}", "Environment=WITAN_JOB_USER=jobs")
     checks.restart(a, "scheduler")
     expect(job(a, "id -un && ! cat /etc/witan/keyring"), "^jobs$")
     expect(job(a, "id -un", "--user nobody"), "^nobody$")
@@ -99,7 +99,7 @@ def test_second_node_and_isolate_leave_jobs_alone(a):
 
 def test_emptied_data_directory_gets_a_new_keeper(a):
     running = RunningJob(a, "--on-lost hold")
-    a.root("systemctl stop scheduler && rm -r /var/lib/witan/scheduler /etc/witan/keyring && witan init")
+    a.root("systemctl stop scheduler && rm -r /var/lib/witan/scheduler /etc/witan/keyring && witan init --shared-key")
     job(a, "true", "--cpu 1")
     a.root(f"test ! -e /proc/{running.pid} && test -S /var/lib/witan/scheduler/keeper.sock")
 

@@ -139,7 +139,7 @@ def outlast_other_graces(oldest: Job) -> None:
 
 def test_cluster_forms(a: Machine, b: Machine, c: Machine) -> None:
     # While a job fills a's only slot, multi-node jobs go to b and c.
-    a.root(f"witan init --secure --discovery=none --in_process_worker=yes --slots=1 {SETTINGS}")
+    a.root(f"witan init --discovery=none --in_process_worker=yes --slots=1 {SETTINGS}")
     a.root(f"usermod -aG witan {USER}")
     for worker in (b, c):
         worker.root(f"witan join {a.root('witan invite 2>/dev/null')} --discovery=static --seeds={a.address} "

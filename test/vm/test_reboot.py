@@ -50,7 +50,7 @@ def await_shutdown(workers: list[Machine]) -> Machine:
 
 
 def test_cluster_forms(a: Machine, *workers: Machine) -> None:
-    a.root("witan init --secure --discovery=none --in_process_worker=no")
+    a.root("witan init --discovery=none --in_process_worker=no")
     a.root(f"usermod -aG witan {USER}")
     for worker in workers:
         worker.root(f"witan join {a.root('witan invite 2>/dev/null')} --discovery=static --seeds={a.address} "

@@ -22,7 +22,7 @@ def reported_everywhere(b, state, detail):
 
 
 def test_healthy_worker_passes(a, b):
-    a.run(checks.INSTALL + " && sudo witan init --in_process_worker=no --discovery=none")
+    a.run(checks.INSTALL + " && sudo witan init --shared-key --in_process_worker=no --discovery=none")
     b.run(f"{checks.INSTALL} && sudo witan join {a.root('witan invite')} --role worker "
           f"--discovery=static --seeds={a.address}")
     b.until("witan status --ready")

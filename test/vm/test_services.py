@@ -45,7 +45,7 @@ def server(a, name, options=""):
 
 
 def test_image_keeps_its_owners(a):
-    a.run(checks.INSTALL + " && sudo witan init --secure --in_process_worker=yes --slots=4 --discovery=none "
+    a.run(checks.INSTALL + " && sudo witan init --in_process_worker=yes --slots=4 --discovery=none "
           "--job_account=submitter --image_cache_max=1G && sudo useradd -mG witan ci")
     a.until("witan workers -o jsonl", '"runs_as":"submitter"')
     job = submit(a, "-- stat -c %U /var/lib/redis")

@@ -22,7 +22,7 @@ def test_install_leaves_nothing_of_roots_in_the_checkout(a):
 
 
 def test_first_start_with_sudo_does_not_break_the_service(a):
-    a.run("sudo witan init --no-start")
+    a.run("sudo witan init --shared-key --no-start")
     a.run("setsid -f sudo witan scheduler --job_cgroup=/sys/fs/cgroup/jobs >node.log 2>&1")
     a.until("witan workers", r"\bconnected")
     for user in ("witan", "root", "nobody"):

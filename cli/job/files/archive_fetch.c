@@ -245,7 +245,8 @@ void archive_prefetch(const struct archive_fetcher *f, struct prefetch *prefetch
 	results_reader_encode(&reader, &arguments);
 	prefetch_add(prefetch, (struct prefetch_request){.method = RPC_OUTPUT,
 							 .node = source->worker,
-							 .arguments = buffer_bytes(&arguments)});
+							 .arguments = buffer_bytes(&arguments),
+							 .data_size_max = RESULTS_BLOCK_SIZE});
 	results_reader_fini(&reader);
 }
 

@@ -167,20 +167,26 @@ static void count_released(struct downloader *d, uint32_t count)
 	result_losses_add_cached(d->losses, count);
 }
 
+/* Whether the read has failed only because its node is down. */
+static bool may_return(const struct results_reader *reader, int code)
+{
+	return client_is_retryable(code) && !results_reader_gives_up(reader);
+}
+
 /* Count an archive of which nothing has arrived. Returns false if it is released: confirmed, and gone
  * or on a worker that may never return. */
 static bool count_absent(struct downloader *d, const struct results_reader *reader, int code)
 {
-	const bool may_return = client_is_retryable(code) && !results_reader_gives_up(reader);
+	const bool is_down = may_return(reader, code);
 
-	if (reader->source.was_confirmed && !may_return) {
+	if (reader->source.was_confirmed && !is_down) {
 		count_released(d, 1);
 		return false;
 	}
 	d->missing++;
 	d->has_damage = d->has_damage || reader->damaged_count > 0;
-	d->has_silent_worker = d->has_silent_worker || may_return;
-	d->has_absent_worker = d->has_absent_worker || (client_is_retryable(code) && !may_return);
+	d->has_silent_worker = d->has_silent_worker || is_down;
+	d->has_absent_worker = d->has_absent_worker || (client_is_retryable(code) && !is_down);
 	if (d->fetcher->was_not_found && results_reader_may_have_saved(reader))
 		d->has_lost_archive = true;
 	else if (d->fetcher->was_not_found)
@@ -203,10 +209,12 @@ static int report_failure(struct downloader *d, const struct results_reader *rea
 
 	if (d->packed)
 		snprintf(text.s, sizeof(text.s),
-			 "cannot download the packed files of job %s from worker %.8s: %s",
-			 d->packed->job, id_text(reader->source.worker).s,
+			 "cannot download the packed files of job %s from %.80s: %s",
+			 d->packed->job, results_reader_node(reader).s,
 			 reader->damaged_count > 0 ? "they are damaged; fetch them again"
 						   : d->c->error);
+	if (d->c->fd >= 0 && may_return(reader, code))
+		text_append(text.s, sizeof(text.s), RESULTS_RETRY_ADVICE);
 	report_message(d, text.s);
 	return code;
 }

@@ -7,27 +7,27 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-static int create_in(const char *directory)
+/* /tmp is often in memory. */
+const char *temporary_file_directory(void)
+{
+	const char *chosen = getenv("TMPDIR");
+
+	if (chosen && chosen[0])
+		return chosen;
+	return access("/var/tmp", W_OK | X_OK) == 0 ? "/var/tmp" : "/tmp";
+}
+
+int temporary_file_create(void)
 {
 	char path[PATH_MAX];
+	const int len =
+		snprintf(path, sizeof(path), "%s/witan-output-XXXXXX", temporary_file_directory());
 
-	if (snprintf(path, sizeof(path), "%s/witan-output-XXXXXX", directory) >= (int)sizeof(path))
+	if (len >= (int)sizeof(path))
 		return -1;
 	const int fd = mkostemp(path, O_CLOEXEC);
 
 	if (fd >= 0)
 		(void)unlink(path);
 	return fd;
-}
-
-/* /tmp is often in memory. */
-int temporary_file_create(void)
-{
-	const char *chosen = getenv("TMPDIR");
-
-	if (chosen && chosen[0])
-		return create_in(chosen);
-	const int fd = create_in("/var/tmp");
-
-	return fd >= 0 ? fd : create_in("/tmp");
 }

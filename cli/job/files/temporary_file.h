@@ -1,5 +1,7 @@
 /* Creates a file without a name, for output that a command cannot print or store yet. */
 #pragma once
 
-/* In $TMPDIR, or else in /var/tmp or /tmp. Returns its descriptor, or -1. */
+/* $TMPDIR, or else /var/tmp if that is writable, or else /tmp. */
+const char *temporary_file_directory(void);
+/* In that directory. Returns its descriptor, or -1. */
 int temporary_file_create(void);

@@ -10,6 +10,13 @@
 #define REDRAW_MS   200
 #define LOG_LINE_MS 10000
 
+static bool is_hidden;
+
+void transfer_meter_hide_all(void)
+{
+	is_hidden = true;
+}
+
 static struct text_short rounded_size(uint64_t bytes)
 {
 	double value = (double)bytes / 1024;
@@ -39,7 +46,7 @@ void transfer_meter_add(struct transfer_meter *meter, uint64_t bytes)
 	char amount[128] = "";
 
 	meter->bytes += bytes;
-	if (now_ms - meter->shown_ms < (meter->is_terminal ? REDRAW_MS : LOG_LINE_MS))
+	if (is_hidden || now_ms - meter->shown_ms < (meter->is_terminal ? REDRAW_MS : LOG_LINE_MS))
 		return;
 	if (meter->bytes > 0)
 		snprintf(amount, sizeof(amount), " %s%s%s, %s/s", rounded_size(meter->bytes).s,
@@ -58,7 +65,7 @@ void transfer_meter_end(struct transfer_meter *meter, const char *result)
 	if (meter->line_is_open)
 		fputs("\033[K", stderr);
 	meter->line_is_open = false;
-	if (result && meter->is_terminal)
+	if (result && meter->is_terminal && !is_hidden)
 		fprintf(stderr, "witan: %s %s in %.1f s\n", result, rounded_size(meter->bytes).s,
 			(double)(monotonic_ms() - meter->started_ms) / 1000);
 }

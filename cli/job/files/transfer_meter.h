@@ -12,6 +12,8 @@ struct transfer_meter {
 	bool is_terminal, line_is_open;
 };
 
+/* For the rest of the process. */
+void transfer_meter_hide_all(void);
 struct transfer_meter transfer_meter_start(const char *activity, uint64_t total);
 void transfer_meter_add(struct transfer_meter *meter, uint64_t bytes);
 /* Erase the progress line. On a terminal, `result` (if not NULL) takes its place. */

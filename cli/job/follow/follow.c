@@ -138,7 +138,7 @@ static void on_gap(void *context, uint32_t stream, uint64_t bytes)
 	const char *unit = shift == 20 ? "MiB" : shift == 10 ? "KiB" : "bytes";
 	char notice[NOTICE_MAX];
 
-	f->output_cut = true;
+	f->output_cut |= !f->status.output_is_log;
 	snprintf(notice, sizeof(notice), "%llu %s of %s cut out here",
 		 (unsigned long long)(bytes >> shift), unit, stream_name(stream));
 	printer_gap(&f->printer, stream, notice);
@@ -260,8 +260,11 @@ static void drive_reader(struct follower *f)
 			must(slot != NULL);
 			slot->request = request;
 			slot->request_id = send_request(f, &request);
-			if (slot->request_id == 0)
-				return; /* connection lost */
+			if (slot->request_id == 0) {
+				/* The reader waits for the response until reconnect() resets it. */
+				client_close(f->client);
+				return;
+			}
 			break;
 		case OUTPUT_PAUSE:
 			retry_pause(RETRY_REQUEST);
@@ -606,7 +609,8 @@ static void suggest_earlier_attempt(const struct follower *f)
 
 	if (f->options->until_end || f->options->attempt > 0 || f->status.attempt == 0)
 		return;
-	if (output_attempts_is_unreported(&f->reader.attempts))
+	if (output_attempts_is_unreported(&f->reader.attempts) ||
+	    (f->status.step_count == 1 && f->reader.attempts.at.attempt > 0))
 		return;
 	for (uint32_t step = 0; step < f->status.step_count; step++)
 		if (job_status_last_attempt(&f->status, step).attempt >= f->status.attempt)
@@ -620,6 +624,13 @@ static void suggest_earlier_attempt(const struct follower *f)
 		fprintf(stderr,
 			"witan: for the job's earlier output, run `witan logs %s --attempt %u`\n",
 			job.s, f->status.attempt);
+}
+
+/* Nobody expects the log of a job with `always` to end. */
+static void report_end_of_log(const struct follower *f)
+{
+	if (f->options->until_end && f->status.output_is_log && f->job_ended)
+		fail(EXIT_OK, "the job has ended: %s", job_status_failure(&f->status).s);
 }
 
 /* Only a release before the end is confirmed, because the job could wait for this reader otherwise. */
@@ -646,8 +657,10 @@ static int run_followers(struct follower *all, uint32_t count, struct follow_res
 
 	if (code == EXIT_OK || code == EXIT_INTERRUPTED)
 		release_output(all, count);
-	if (code == EXIT_OK)
+	if (code == EXIT_OK) {
 		suggest_earlier_attempt(all);
+		report_end_of_log(all);
+	}
 	/* `run --key` can find a job that has been archived since. */
 	*out = (struct follow_result){
 		.state = all->status.archived_unsuccessful ? JOB_FAILED : all->status.state,

@@ -28,12 +28,14 @@
 #define DIRECT_WAIT_MS 5
 #define DRAIN_STEP_MS  1000
 
+/* A range of the file, which grows or shrinks with one store. An empty one marks the end of an element
+ * behind the head. */
 struct output_segment {
 	uint32_t position;
+	uint32_t attempt; /* if it is provisional */
 	uint16_t stream;
-	bool is_provisional; /* of an end, whose `offset` is then the attempt */
-	uint64_t offset;
-	uint64_t size; /* 0 marks the end of an element behind the head */
+	bool is_provisional; /* of an element's end */
+	uint64_t start, end;
 };
 
 /* Its pages are allocated as they are used. A child reads it after the command was killed, so segments move
@@ -43,6 +45,11 @@ struct segment_table {
 	uint32_t vacant;                  /* NO_SLOT, except while segments move */
 	struct output_segment segments[]; /* by position, from `first` to `count` */
 };
+
+static uint64_t size_of(const struct output_segment *segment)
+{
+	return segment->end - segment->start;
+}
 
 /* The segments before `first` take up to half of it. */
 static size_t table_size(uint32_t segments_max)
@@ -171,7 +178,7 @@ void ordered_output_recover(struct ordered_output *o)
 	if (t->first > t->count) /* the segments have just been copied to the start */
 		t->first = 0;
 	if (t->vacant != NO_SLOT)
-		t->segments[t->vacant].size = 0;
+		t->segments[t->vacant].start = t->segments[t->vacant].end;
 }
 
 static void punch_hole(const struct ordered_output *o, uint64_t offset, uint64_t size)
@@ -196,7 +203,7 @@ static void drop_element(struct ordered_output *o, uint32_t position)
 		const struct output_segment dropped = *last;
 
 		remove_segment(o->table, place);
-		free_range(o, dropped.offset, dropped.size);
+		free_range(o, dropped.start, size_of(&dropped));
 	}
 }
 
@@ -204,7 +211,7 @@ bool ordered_output_has(const struct ordered_output *o, uint32_t position)
 {
 	const struct output_segment *last = find_last(o, position);
 
-	return position < o->head || (last && last->size == 0);
+	return position < o->head || (last && size_of(last) == 0);
 }
 
 static bool is_provisional(const struct ordered_output *o, uint32_t position)
@@ -226,10 +233,10 @@ void ordered_output_mark_provisional(struct ordered_output *o, uint32_t position
 {
 	struct output_segment *end = find_last(o, position);
 
-	if (position <= o->head || !end || end->size > 0)
+	if (position <= o->head || !end || size_of(end) > 0)
 		return;
 	end->is_provisional = true;
-	end->offset = attempt;
+	end->attempt = attempt;
 }
 
 uint32_t ordered_output_list_provisional(const struct ordered_output *o, bool only_due,
@@ -240,7 +247,7 @@ uint32_t ordered_output_list_provisional(const struct ordered_output *o, bool on
 	for (uint32_t i = o->table->first; i < o->table->count && count < count_max; i++) {
 		const struct output_segment *segment = &o->table->segments[i];
 
-		if (segment->position < o->head || segment->size > 0)
+		if (segment->position < o->head || size_of(segment) > 0)
 			continue;
 		if (only_due && segment->position != next++)
 			break;
@@ -255,7 +262,7 @@ void ordered_output_settle(struct ordered_output *o, uint32_t position, uint32_t
 	struct output_segment *end = find_last(o, position);
 
 	must(end && end->is_provisional);
-	if (ended_attempt == ATTEMPT_UNKNOWN || ended_attempt == end->offset)
+	if (ended_attempt == ATTEMPT_UNKNOWN || ended_attempt == end->attempt)
 		end->is_provisional = false;
 	else
 		drop_element(o, position);
@@ -293,13 +300,13 @@ static bool keep(struct ordered_output *o, uint32_t position, uint32_t stream, s
 	if (!ordered_output_has_room(o, data.len) ||
 	    pwrite(o->fd, data.data, data.len, (off_t)o->file_size) != (ssize_t)data.len)
 		return false;
-	if (last && last->stream == stream && last->offset + last->size == o->file_size)
-		last->size += data.len;
+	if (last && last->stream == stream && last->end == o->file_size)
+		last->end += data.len;
 	else
 		insert_segment(o, (struct output_segment){.position = position,
 							  .stream = (uint16_t)stream,
-							  .offset = o->file_size,
-							  .size = data.len});
+							  .start = o->file_size,
+							  .end = o->file_size + data.len});
 	o->file_size += data.len;
 	o->held_size += data.len;
 	if (position == o->head)
@@ -343,10 +350,10 @@ static size_t print_some(struct ordered_output *o, uint32_t stream, struct bytes
 static bool print_from_segment(struct ordered_output *o, struct output_segment *segment,
 			       int64_t deadline_ms, int wake_fd)
 {
-	const size_t len = (size_t)min_u64(segment->size, READ_SIZE);
+	const size_t len = (size_t)min_u64(size_of(segment), READ_SIZE);
 	uint8_t data[READ_SIZE];
 
-	if (pread(o->fd, data, len, (off_t)segment->offset) != (ssize_t)len) {
+	if (pread(o->fd, data, len, (off_t)segment->start) != (ssize_t)len) {
 		fail(EXIT_ERROR, "cannot read the elements' output from its temporary file: %s",
 		     strerror(errno));
 		o->printer.closed = true;
@@ -355,10 +362,9 @@ static bool print_from_segment(struct ordered_output *o, struct output_segment *
 	const size_t done =
 		print_some(o, segment->stream, bytes_of(data, len), deadline_ms, wake_fd);
 
-	segment->offset += done;
-	segment->size -= done;
+	segment->start += done;
 	if (done > 0)
-		free_range(o, segment->offset - done, done);
+		free_range(o, segment->start - done, done);
 	return done == len;
 }
 
@@ -367,9 +373,9 @@ void ordered_output_print(struct ordered_output *o, int64_t deadline_ms, int wak
 	while (ordered_output_has_backlog(o) && !has_stopped(o)) {
 		struct output_segment *segment = &o->table->segments[o->table->first];
 
-		if (segment->size > 0 && !print_from_segment(o, segment, deadline_ms, wake_fd))
+		if (size_of(segment) > 0 && !print_from_segment(o, segment, deadline_ms, wake_fd))
 			return;
-		if (segment->size == 0)
+		if (size_of(segment) == 0)
 			o->table->first++;
 		if (monotonic_ms() > deadline_ms)
 			break;
@@ -387,7 +393,7 @@ void ordered_output_drain(struct ordered_output *o)
 bool ordered_output_holds_any(const struct ordered_output *o)
 {
 	for (uint32_t i = o->table->first; i < o->table->count; i++)
-		if (o->table->segments[i].size > 0)
+		if (size_of(&o->table->segments[i]) > 0)
 			return true;
 	return false;
 }
@@ -400,15 +406,14 @@ bool ordered_output_take_rest(struct ordered_output *o, ordered_output_sink *sin
 	for (; o->table->first < o->table->count; o->table->first++) {
 		struct output_segment *segment = &o->table->segments[o->table->first];
 
-		while (segment->size > 0) {
-			const size_t len = (size_t)min_u64(segment->size, READ_SIZE);
+		while (size_of(segment) > 0) {
+			const size_t len = (size_t)min_u64(size_of(segment), READ_SIZE);
 
-			if (pread(o->fd, data, len, (off_t)segment->offset) != (ssize_t)len ||
+			if (pread(o->fd, data, len, (off_t)segment->start) != (ssize_t)len ||
 			    !sink(context, segment->position, segment->stream, bytes_of(data, len)))
 				return false;
-			segment->offset += len;
-			segment->size -= len;
-			punch_hole(o, segment->offset - len, len);
+			segment->start += len;
+			punch_hole(o, segment->start - len, len);
 		}
 	}
 	return true;

@@ -3,6 +3,7 @@
 
 #include "cli/client/arguments.h"
 #include "cli/job/follow/open_holds.h"
+#include "core/base/minmax.h"
 
 /* For each job. follow_job() has its own window for the rest of a long output. */
 #define REQUESTS_MAX      8u
@@ -31,6 +32,20 @@ static void ignore_loss(void *context, const struct output_loss *loss)
 	(void)context, (void)loss;
 }
 
+/* The status has the sizes of an ended job's last attempt only. */
+static size_t data_size_max(const struct output_prefetch *p)
+{
+	const struct job_status *status = p->reader.attempts.status;
+	const struct output_request *read = &p->request.read;
+	const size_t requested = (size_t)read->len[STREAM_OUT] + read->len[STREAM_ERR];
+	const uint64_t recorded = status->out_size + status->err_size;
+	const bool is_recorded = recorded > 0 && job_state_is_ended(status->state) &&
+				 read->attempt.step == status->step &&
+				 read->attempt.number == status->attempt;
+
+	return is_recorded ? (size_t)min_u64(requested, recorded) : requested;
+}
+
 static prefetch_handler handle_response;
 
 /* The reader needs the time only after a failure, and gets none. */
@@ -51,6 +66,7 @@ static void add_next_request(struct output_prefetch *p, struct prefetch *prefetc
 			     .method = p->request.method,
 			     .node = p->request.node,
 			     .arguments = ARGUMENTS(job_output_encode, &p->reader, &p->request),
+			     .data_size_max = data_size_max(p),
 			     .handle = handle_response,
 			     .context = p});
 }

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "cli/base/fail.h"
+#include "cli/job/files/temporary_file.h"
 
 #define DIRECTORY_FORMAT "%s/witan-output-%.8s-%s"
 
@@ -21,16 +22,6 @@ struct saver {
 	uint32_t position; /* of the printer's element */
 	char label[16];
 };
-
-/* As temporary_file_create() chooses it. */
-static const char *parent_directory(void)
-{
-	const char *chosen = getenv("TMPDIR");
-
-	if (chosen && chosen[0])
-		return chosen;
-	return access("/var/tmp", W_OK) == 0 ? "/var/tmp" : "/tmp";
-}
 
 static void begin_element(struct saver *s, uint32_t position)
 {
@@ -95,7 +86,7 @@ void unprinted_output_save(struct ordered_output *o, const struct job_elements *
 	/* The labels can exceed `ulimit -f`, and the command has yet to cancel its job. */
 	void (*const previous)(int) = signal(SIGXFSZ, SIG_IGN);
 
-	snprintf(directory, sizeof(directory), DIRECTORY_FORMAT, parent_directory(),
+	snprintf(directory, sizeof(directory), DIRECTORY_FORMAT, temporary_file_directory(),
 		 id_text(array->job).s, "XXXXXX");
 	if (mkdtemp(directory) && save_in(directory, o, array))
 		report_directory(directory);
@@ -113,8 +104,8 @@ void unprinted_output_mention(struct id array)
 	struct stat st;
 	glob_t found;
 
-	snprintf(pattern, sizeof(pattern), DIRECTORY_FORMAT, parent_directory(), id_text(array).s,
-		 "*");
+	snprintf(pattern, sizeof(pattern), DIRECTORY_FORMAT, temporary_file_directory(),
+		 id_text(array).s, "*");
 	if (glob(pattern, 0, NULL, &found) != 0)
 		return;
 	for (size_t i = 0; i < found.gl_pathc; i++)

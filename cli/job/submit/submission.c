@@ -11,6 +11,7 @@
 #include "cli/client/failover.h"
 #include "cli/format/director_row.h"
 #include "cli/job/submit/idempotency_key.h"
+#include "cli/job/submit/level_check.h"
 #include "cli/job/submit/standard_input.h"
 #include "core/base/must.h"
 #include "sched/api/jobs.h"
@@ -29,6 +30,7 @@ int submission_encode(struct submission *submission, const struct submit_request
 	struct submit_request sent = *request;
 	AUTO_BUFFER env = BUFFER_INIT(2 * (size_t)JOB_SIZE_MAX);
 
+	submission->is_always = sent.spec.always;
 	if (submission->rereads && sent.spec.overlay) {
 		struct launch_variables added = {0};
 
@@ -77,19 +79,20 @@ static bool database_stays_down(struct client *c, int64_t *since_ms)
 }
 
 /* The result is valid until the next call. */
-static struct bytes request_with_input(const struct submission *submission)
+static struct bytes complete_request(const struct submission *submission)
 {
 	const struct bytes request = buffer_bytes(&submission->request);
 	struct service_submit_request service;
 	struct submit_request job;
 
-	if (!job_stdin_is_set(&submission->input))
-		return request;
 	if (submission->method == RPC_SERVICE_SUBMIT) {
 		must_ok(service_submit_request_decode(request, &service));
 		service.input = submission->input;
+		service.allows_always = !submission->is_followed;
 		return ARGUMENTS(service_submit_request_encode, &service);
 	}
+	if (!job_stdin_is_set(&submission->input))
+		return request;
 	must_ok(submit_request_decode(request, &job));
 	job.spec.input = submission->input;
 	return ARGUMENTS(submit_request_encode, &job);
@@ -97,7 +100,7 @@ static struct bytes request_with_input(const struct submission *submission)
 
 static int send_request(const struct submission *submission, struct client *c, struct bytes *body)
 {
-	return client_try(c, submission->method, id_none, request_with_input(submission),
+	return client_try(c, submission->method, id_none, complete_request(submission),
 			  SUBMIT_TIMEOUT_MS, body);
 }
 
@@ -157,6 +160,8 @@ static int call_until_answered(struct submission *submission, struct client *c, 
 		}
 		if (code == EXIT_INTERRUPTED)
 			return fail_outcome_unknown(submission, code, c->error);
+		if (!disconnected && submission->method == RPC_SUBMIT)
+			level_check_explain_job(c, code, buffer_bytes(&submission->request));
 		if (!disconnected && code != EXIT_NO_DIRECTOR && code != EXIT_TIMEOUT)
 			return fail(code, "%s", c->error);
 		if (c->wait == WAIT_DECLINED)

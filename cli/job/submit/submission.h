@@ -11,12 +11,14 @@
 #define SUBMIT_TIMEOUT_MS 15000 /* per try */
 
 struct submission {
-	enum rpc_method method;     /* RPC_SUBMIT or RPC_SERVICE_SUBMIT */
-	struct buffer request;      /* encoded */
-	char key[JOB_KEY_MAX + 1];  /* the idempotency key in `request` */
-	bool has_explicit_key;      /* from --key, so it must not be altered */
-	bool rereads;               /* --reread, which extends to a worker's copy for --overlay */
-	bool is_resumable;          /* --resume has recorded the key */
+	enum rpc_method method;    /* RPC_SUBMIT or RPC_SERVICE_SUBMIT */
+	struct buffer request;     /* encoded */
+	char key[JOB_KEY_MAX + 1]; /* the idempotency key in `request` */
+	bool has_explicit_key;     /* from --key, so it must not be altered */
+	bool is_always;            /* false for a service, whose job only the director knows */
+	bool is_followed;  /* by `witan run`, so the director must refuse a service with `always` */
+	bool rereads;      /* --reread, which extends to a worker's copy for --overlay */
+	bool is_resumable; /* --resume has recorded the key */
 	bool may_be_accepted;       /* sending it has failed, but perhaps too late */
 	struct job_stdin input;     /* not in `request`, but added when that is sent */
 	struct line_file line_file; /* stored before the job, if it has lines */

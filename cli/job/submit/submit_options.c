@@ -507,5 +507,6 @@ int submit_options_check_file(const struct command_line *line)
 	if (code != EXIT_OK)
 		return code;
 	return job.source.file ? source_check(&job.source)
-			       : fail(EXIT_USAGE, "--check requires a job file");
+			       : fail(EXIT_USAGE, "there is no job file to validate; for a health "
+						  "check, write `--check COMMAND -- PROGRAM`");
 }

@@ -30,7 +30,7 @@ class ArrayFiles:
         self._transport = rounds.transport
         self._lowest_index = math.inf  # of those that this call has staged with an archive
         self._checked: dict[int, int] = {}  # the attempt of each index that is staged and intact
-        self._refusals: dict[int, str] = {}
+        self._refusals: dict[int, ApiError] = {}
         self._unconfirmed: list[int] = []
         self._headers = dict(files.WILL_CONFIRM)
 
@@ -69,7 +69,7 @@ class ArrayFiles:
                 for outcome in self._transport.pipeline("GET", list(map(self._path, sent)), partial(self._store, sent),
                                                         self._headers):
                     if isinstance(outcome, ApiError):
-                        self._refusals[elements[count].index] = str(outcome)
+                        self._refusals[elements[count].index] = outcome
                     count += 1
         return count
 
@@ -83,7 +83,7 @@ class ArrayFiles:
         try:
             files.retry_download(self._transport, f"{self._rounds.path_of(element.index)}/files", stage)
         except ApiError as error:
-            self._refusals[element.index] = str(error)
+            self._refusals[element.index] = error
 
     def _confirm(self) -> None:
         """An element that has run again or left the history needs no confirmation, so refusals do not matter."""
@@ -100,7 +100,7 @@ class ArrayFiles:
             with suppress(Interrupted):
                 files.explain_interruption(self._transport, f"{self._rounds.path_of(element.index)}/files")
         except ApiError as error:
-            self._refusals[element.index] = str(error)
+            self._refusals[element.index] = error
             return True
         return False
 
@@ -150,9 +150,10 @@ class ArrayFiles:
                 with files.reading(f"job {self._rounds.id}.{index}"):
                     return archive.add_element(index, staged.path)
             return [{"kind": "lost", "path": "", "message": f"{staged.path} is damaged"}]
-        if index in self._refusals:
+        if refusal := self._refusals.get(index):
             # The cause may be an earlier fetch, perhaps into the same directory.
-            return [{"kind": "lost", "path": "", "message": self._refusals[index], "is_refused": "true"}]
+            return [{"kind": "lost", "path": "", "message": str(refusal), "is_refused": "true",
+                     "temporary": "true" if refusal.code == "unavailable" else ""}]
         return [{"kind": "not_run", "path": "", "message": "it did not run"}]
 
     def merge(self, archive: MergedArchive) -> list[dict[str, str]]:
@@ -161,10 +162,10 @@ class ArrayFiles:
         self._take([element for element in listed.values() if element.succeeded is not None])
         indexes = sorted(listed.keys() | self._stage.elements.keys())
         losses: list[dict[str, str]] = []
-        counts: Counter[tuple[str, bool]] = Counter()
+        counts: Counter[tuple[str, bool, bool]] = Counter()
         for index in indexes:
             for loss in self._merge_element(index, listed.get(index), archive):
-                kind = loss["kind"], bool(loss.get("never_saved"))
+                kind = loss["kind"], bool(loss.get("never_saved")), bool(loss.get("temporary"))
                 counts[kind] += 1
                 if counts[kind] <= NAMED_MAX or loss["kind"] == "dangling_link":  # its target may be another's file
                     losses.append({**loss, "message": f"element {index}: {loss['message']}"})

@@ -31,6 +31,13 @@ def job_id(value: object) -> str:
     return value.id
 
 
+def has_always(attributes: Mapping[str, Any]) -> bool:
+    """A job file's value may come from a parameter, so all but a plain `no` counts."""
+    in_file = re.findall(r"(?m)^[ \t]*always[ \t]*[=:](.*)", attributes.get("file") or "")
+    return bool(attributes.get("always")) or any(
+        value.strip().lower() not in ("no", "n", "false", "off", "0") for value in in_file)
+
+
 class Client:
     """A connection to a cluster, which threads may share.
 
@@ -104,13 +111,19 @@ class Client:
             warnings.warn(warning, stacklevel=2)
         return self.job(response["id"])
 
-    def run(self, command: str | Sequence[str] | None = None, *, check: bool = False, **attributes: Any) -> Result:
+    def run(self, command: str | Sequence[str] | None = None, *, check: bool | str = False,
+            **attributes: Any) -> Result:
         """Submit a job, wait for it and return its output. Ctrl-C cancels it.
 
-        With `check`, a failure raises JobError. Output with a missing part raises IncompleteOutputError.
+        With `check=True`, a failure raises JobError. A string is the job's health check, as in submit().
+        Output with a missing part raises IncompleteOutputError.
         """
+        if isinstance(check, str):
+            attributes["check"], check = check, False
         if attributes.keys() & {"array", "each_line", "each_row", "each"}:
             raise ValueError("run() takes one job; use submit() for an array")
+        if has_always(attributes):  # Ctrl-C could cancel a job that ran before
+            raise ValueError("a job with `always` never ends; use submit()")
         job = self.submit(command, **attributes)
         try:
             status, printed = job._wait_with_output()

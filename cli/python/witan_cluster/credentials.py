@@ -84,16 +84,19 @@ def content_matches(content: bytes) -> bool:
             or is_job_key(content))
 
 
-def is_data_directory(path: str) -> bool:
-    """A copy of a node's key does not make a directory one, so the node's lock must be there too."""
-    key = os.path.join(path, "node.key")
-    if not os.path.isfile(key) or not os.path.exists(os.path.join(path, "lock")):
-        return False
+def file_matches(path: str) -> bool:
     try:
-        with open(key, "rb") as file:
-            return content_matches(file.read(SIZE_MAX + 1))
+        if not os.path.isfile(path) or os.path.getsize(path) > SIZE_MAX:
+            return False
+        with open(path, "rb") as file:
+            return content_matches(file.read(SIZE_MAX))
     except OSError:  # packing reports it
         return False
+
+
+def is_data_directory(path: str) -> bool:
+    """A copy of a node's key does not make a directory one, so the node's lock must be there too."""
+    return file_matches(os.path.join(path, "node.key")) and os.path.exists(os.path.join(path, "lock"))
 
 
 def path_matches(path: str, mode: int) -> bool:
@@ -105,7 +108,15 @@ def path_matches(path: str, mode: int) -> bool:
     return stat.S_ISDIR(mode) and is_data_directory(path)
 
 
-def warning(paths: list[str]) -> str:
+def list_first(paths: list[str]) -> str:
     more = f" and {len(paths) - SHOWN_MAX} more" if len(paths) > SHOWN_MAX else ""
-    return (f"witan: warning: the upload leaves out credentials: {', '.join(paths[:SHOWN_MAX])}{more}; to send one, "
+    return ", ".join(paths[:SHOWN_MAX]) + more
+
+
+def named_keys_warning(paths: list[str]) -> str:
+    return f"witan: warning: the upload names and sends witan's own credentials: {list_first(paths)}"
+
+
+def warning(paths: list[str]) -> str:
+    return (f"witan: warning: the upload leaves out credentials: {list_first(paths)}; to send one, "
             "add its path to the upload, or else list it in .witanignore")

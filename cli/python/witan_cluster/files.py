@@ -21,6 +21,7 @@ from typing import IO, Any, Callable, Iterable, Iterator, Protocol, TypeVar, Uni
 from . import credentials
 from .errors import ApiError, UnavailableError, WitanError
 from .output import NO_WAIT
+from .schedulers import format_addresses
 from .transport import Interrupted, Transport, with_query
 
 T = TypeVar("T")
@@ -133,6 +134,9 @@ def pack(paths: list[str], out: IO[bytes]) -> None:
                 archive.add_named(path, name)
         if archive.left_out:
             logging.getLogger(__package__).warning(credentials.warning(list(archive.left_out.values())))
+        named_keys = [path for path in dict.fromkeys(paths) if credentials.file_matches(path)]
+        if named_keys:
+            logging.getLogger(__package__).warning(credentials.named_keys_warning(named_keys))
     except HasIgnoreFile:
         if not shutil.which("witan-files"):
             raise WitanError("applying .witanignore needs the program witan-files, which is not on PATH") from None
@@ -143,11 +147,13 @@ def pack(paths: list[str], out: IO[bytes]) -> None:
 
 
 def pack_as_cli(paths: list[str], out: IO[bytes]) -> list[str]:
-    """Returns the warnings."""
-    packer = subprocess.run(["witan-files", "pack", ".", *paths], stdout=out, stderr=subprocess.PIPE)
+    """Returns the warnings, which are all that a packer prints if it succeeds."""
+    packer = subprocess.run(["witan-files", "pack-upload", ".", *paths], stdout=out, stderr=subprocess.PIPE)
+    if packer.returncode == os.EX_USAGE:  # an earlier one, which would not leave out credentials
+        raise WitanError("applying .witanignore needs witan-files 0.7.0 or later on PATH") from None
     if packer.returncode:
         raise WitanError(packer.stderr.decode(errors="replace").strip()) from None
-    return [line for line in packer.stderr.decode(errors="replace").splitlines() if "warning:" in line]
+    return packer.stderr.decode(errors="replace").splitlines()
 
 
 def upload(transport: Transport, content: IO[bytes]) -> str:
@@ -187,17 +193,18 @@ def upload_changes(transport: Transport, paths: list[str]) -> str:
     if not program or any(map(differs_in_cli, paths)):
         return ""
     login = transport.login
-    addresses = [f"[{host}]:{port}" if ":" in host else f"{host}:{port}" for host, port in login.addresses]
-    environment = {**os.environ, "no_proxy": "*", "WITAN_ADDRESS": ",".join(addresses), "WITAN_TOKEN": login.token,
+    # Without a writable home, the CLI does not know what this process has learned. It takes no NAME@IP, though.
+    address = transport.address
+    addresses = format_addresses(login.addresses if address in login.addresses or "@" in address[0] else [address])
+    environment = {**os.environ, "no_proxy": "*", "WITAN_ADDRESS": addresses, "WITAN_TOKEN": login.token,
                    "WITAN_CA_FILE": login.ca_file, "WITAN_CA_FINGERPRINT": login.fingerprint}
     try:
-        result = subprocess.run([program, "job", "upload", "--", *paths], env=environment,
+        result = subprocess.run([program, "job", "upload", "--quiet", "--", *paths], env=environment,
                                 stdin=subprocess.DEVNULL, capture_output=True, errors="replace")
     except OSError:  # such as too many paths for a command line
         return ""
-    for line in result.stderr.splitlines():
-        # EX_USAGE is for a fault in the files, which packing them raises.
-        if "warning:" in line or result.returncode not in (0, os.EX_USAGE):
+    if result.returncode != os.EX_USAGE:  # a fault in the files, which packing them reports again
+        for line in result.stderr.splitlines():
             logging.getLogger(__package__).warning(line)
     return result.stdout.strip() if result.returncode == 0 else ""
 

@@ -44,9 +44,13 @@ def printable(loss: dict[str, str]) -> str:
 
 
 def raise_for(losses: list[dict[str, str]], kinds: tuple[str, ...]) -> None:
-    messages = [printable(loss) for loss in losses if loss["kind"] in kinds]
+    """The code is "not_found" only if waiting for a worker would bring no more files."""
+    failing = sorted((loss for loss in losses if loss["kind"] in kinds), key=lambda loss: not loss.get("temporary"))
+    messages = [printable(loss) for loss in failing]
     if len(messages) > FAILURES_NAMED_MAX:
         messages[FAILURES_NAMED_MAX:] = ["and more"]
+    if messages and failing[0].get("temporary"):
+        raise ApiError("; ".join(messages), 503, "unavailable")
     if messages:
         raise ApiError("; ".join(messages), 404, "not_found")
 
@@ -281,6 +285,7 @@ class Job:
 
         It waits for an array, and takes the files as the elements end, so they need not fit in the cluster at once.
         If a file is missing, or its worker stays down for `retry_s`, this copies the others, and then raises ApiError.
+        Its code is "unavailable" if a worker is down, so that a later call may get more, and otherwise "not_found".
         After a complete copy, the cluster need not keep them. If the job has not succeeded, or some elements were
         fetched earlier, a file that `overwrite` replaces is kept as NAME.local-1.
         """

@@ -37,6 +37,11 @@ def parse_address(text: str) -> Address:
     raise LoginError(f"invalid address {text!r}: write HOST, HOST:PORT or https://HOST")
 
 
+def format_address(address: Address) -> str:
+    name, at, host = address[0].rpartition("@")
+    return f"{name}{at}[{host}]:{address[1]}" if ":" in host else f"{name}{at}{host}:{address[1]}"
+
+
 def parse_addresses(text: str) -> tuple[Address, ...]:
     return tuple(dict.fromkeys(parse_address(word) for word in text.replace(",", " ").split()))
 
@@ -48,10 +53,14 @@ def parse_fingerprint(text: str) -> str:
     return digits
 
 
+def config_path(name: str) -> Path:
+    base = os.environ.get("XDG_CONFIG_HOME", "")
+    return Path(base if os.path.isabs(base) else os.path.expanduser("~/.config"), "witan", name)
+
+
 def saved_logins() -> list[Login]:
     """Newest first. Another user's file, as under `sudo -E`, has none."""
-    base = os.environ.get("XDG_CONFIG_HOME", "")
-    path = Path(base if os.path.isabs(base) else os.path.expanduser("~/.config"), "witan/logins")
+    path = config_path("logins")
     try:
         info = path.stat()
     except OSError:

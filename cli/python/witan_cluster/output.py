@@ -33,7 +33,7 @@ def collect(job_id: str, source: Iterator[tuple[str, dict[str, Any]]]) -> bytes:
     for name, event in source:
         if name == "output":
             data += data_of(event)
-        elif name == "gap":
+        elif name == "gap" and not event.get("trimmed"):
             first_gap = first_gap or describe_gap(job_id, event)
     if first_gap:
         raise IncompleteOutputError(first_gap, bytes(data))
@@ -78,7 +78,7 @@ def follow_last_attempts(transport: Transport, job_path: str, job_id: str) -> Ou
             attempts[step], steps[step] = event["attempt"], Output()
         if name == "output":
             steps[step].streams[event["stream"]] += data_of(event)
-        elif name == "gap":
+        elif name == "gap" and not event.get("trimmed"):
             steps[step].losses.append(describe_gap(job_id, event))
     whole = Output(attempts=attempts)
     for step in sorted(steps):
@@ -95,6 +95,7 @@ def follow(transport: Transport, job_path: str, job_id: str) -> Iterator[tuple[s
             yield event["stream"], data_of(event)
         elif name == "gap":
             warnings.warn(describe_gap(job_id, event), stacklevel=2)
-            first_gap = first_gap or describe_gap(job_id, event)
+            if not event.get("trimmed"):
+                first_gap = first_gap or describe_gap(job_id, event)
     if first_gap:
         raise IncompleteOutputError(first_gap)

@@ -9,16 +9,19 @@ import os
 import random
 import re
 import select
+import socket
 import ssl
 import time
 import warnings
 from contextlib import closing, contextmanager, suppress
+from dataclasses import dataclass
 from functools import partial
 from typing import Any, Callable, Iterator, Mapping, Sequence, TypeVar, cast
 from urllib.parse import urlencode
 
 from .errors import ApiError, LoginError, UnavailableError, WitanError
 from .login import Address, Login
+from .schedulers import Schedulers
 
 T = TypeVar("T")
 CONNECT_TIMEOUT_S = 3.0
@@ -29,6 +32,9 @@ CA_SIZE_MAX = 1 << 16
 # from older ones. Delete that request, and refuse a scheduler without the header.
 OLDEST_SERVER = (0, 6, 0)
 VERSION_HEADER = "Witan-Version"
+SCHEDULERS_HEADER = "Witan-Schedulers"
+# These change the scheduler that receives them, so no learned one may stand in for the one addressed.
+RECEIVER_PATHS = ("/v1/director/confirm-loss", "/v1/store/retire")
 # Requests that are sent ahead of their responses. They fit the socket buffers, so sending never waits for reading.
 PIPELINE_WINDOW = 128
 RETRYABLE_STATUSES = (429, 502, 503, 504)
@@ -44,10 +50,19 @@ class Interrupted(Exception):
 
 class Connection(http.client.HTTPSConnection):
     def __init__(self, address: Address, context: ssl.SSLContext) -> None:
-        super().__init__(*address, context=context, timeout=CONNECT_TIMEOUT_S)
+        name, _, self.destination = address[0].rpartition("@")
+        super().__init__(name or self.destination, address[1], context=context, timeout=CONNECT_TIMEOUT_S)
         self.address = address
+        self.tls_context = context
         self.pid = os.getpid()
-        self.is_idle = False  # every response has been read
+
+    def connect(self) -> None:
+        """For NAME@IP, the name is what the certificate must have, and is never resolved."""
+        if self.host == self.destination:
+            return super().connect()
+        with socket.create_connection((self.destination, self.port), CONNECT_TIMEOUT_S) as plain:
+            plain.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+            self.sock = self.tls_context.wrap_socket(plain, server_hostname=self.host)
 
     def is_reusable(self, address: Address) -> bool:
         """An idle connection becomes readable when the server closes it."""
@@ -117,13 +132,22 @@ def with_query(path: str, parameters: Mapping[str, Any]) -> str:
     return f"{path}?{urlencode(values, doseq=True)}" if values else path
 
 
+@dataclass
+class Checkout:
+    """One use of a connection from the pool."""
+
+    connection: Connection
+    is_drained: bool = False  # every response has been read, so the connection may return to the pool
+
+
 class Transport:
     """Safe to share between threads."""
 
     def __init__(self, login: Login, retry_s: float) -> None:
         self.login = login
         self.retry_s = retry_s
-        self.address = login.addresses[0]
+        self.schedulers = Schedulers(login)
+        self.address = self.schedulers.preferred
         self.idle: list[Connection] = []
         self.has_connected = False
         self.supported: set[Address] = set()  # their release has been checked
@@ -181,36 +205,46 @@ class Transport:
 
     def fail_over(self, address: Address, error: Exception, sent: bool) -> Exception:
         """Select the next address. If none has ever worked, waiting is unlikely to help."""
-        addresses = self.login.addresses
-        self.address = addresses[(addresses.index(address) + 1) % len(addresses)]
+        self.address = self.schedulers.after(address)
         self.errors[address] = error
-        if self.has_connected or len(self.errors) < len(addresses):
+        if self.has_connected or len(self.errors) < len(self.schedulers.all()):
             return Interrupted(f"{address[0]} port {address[1]}: {error}", sent)
         errors, self.errors = self.errors, {}
         text = "; ".join(f"{host} port {port}: {cause}" for (host, port), cause in errors.items())
-        if any(isinstance(cause, ssl.SSLCertVerificationError) for cause in errors.values()):
+        # A learned address may just have passed to another machine.
+        if any(isinstance(errors.get(given), ssl.SSLCertVerificationError) for given in self.login.addresses):
             return LoginError(f"cannot verify the TLS certificate: {text}")
         return UnavailableError(f"cannot connect to {text}")
 
     @contextmanager
-    def _use_connection(self, timeout_s: float) -> Iterator[Connection]:
-        """It is closed afterwards, unless the caller has marked it as idle."""
-        address, connection = self.address, None
+    def _use_connection(self, address: Address, timeout_s: float) -> Iterator[Checkout]:
+        """The connection is closed afterwards, unless the caller has drained it."""
+        checkout = None
         try:
-            connection = self.connect(address)
-            connection.is_idle = False
-            connection.sock.settimeout(timeout_s)
-            yield connection
+            checkout = Checkout(self.connect(address))
+            checkout.connection.sock.settimeout(timeout_s)
+            yield checkout
         except (OSError, http.client.HTTPException) as error:
-            raise self.fail_over(address, error, connection is not None) from None
+            raise self.fail_over(address, error, checkout is not None) from None
         finally:
-            if connection and connection.is_idle:
-                self.idle.append(connection)
-            elif connection:
-                connection.close()
+            if checkout and checkout.is_drained:
+                self.idle.append(checkout.connection)
+            elif checkout:
+                checkout.connection.close()
+
+    def _address_for(self, path: str) -> Address:
+        address = self.address
+        if address not in self.login.addresses and path.partition("?")[0] in RECEIVER_PATHS:
+            return self.schedulers.after(address)
+        return address
+
+    def _learn(self, connection: Connection, response: http.client.HTTPResponse) -> None:
+        if header := response.headers[SCHEDULERS_HEADER]:
+            self.schedulers.learn(header, connection.address)
 
     def _find_refusal(self, connection: Connection, response: http.client.HTTPResponse) -> ApiError | None:
-        if response.status in RETRYABLE_STATUSES:
+        """A request that did not want to wait for a worker would fare no better with another scheduler."""
+        if response.status in RETRYABLE_STATUSES and not response.headers["Preference-Applied"]:
             raise self.fail_over(connection.address, api_error(response), True)
         return api_error(response) if response.status >= 300 else None
 
@@ -221,13 +255,15 @@ class Transport:
         headers = {"Authorization": f"Bearer {self.login.token}", **(headers or {})}
         if body is not None and not isinstance(body, bytes):
             body, headers = json.dumps(body).encode(), {**headers, "Content-Type": "application/json"}
-        with self._use_connection(timeout_s) as connection:
+        with self._use_connection(self._address_for(path), timeout_s) as checkout:
+            connection = checkout.connection
             connection.request(method, path, body, headers)
             with connection.getresponse() as response:
+                self._learn(connection, response)
                 if refusal := self._find_refusal(connection, response):
                     raise refusal
                 yield response
-                connection.is_idle = response.isclosed()
+                checkout.is_drained = response.isclosed()
 
     def pipeline(self, method: str, paths: Sequence[str], read: Callable[[int, http.client.HTTPResponse], T],
                  headers: Mapping[str, str] | None = None) -> Iterator[T | ApiError]:
@@ -238,7 +274,9 @@ class Transport:
         headers = {"Authorization": f"Bearer {self.login.token}", "Content-Length": "0", **(headers or {})}
         position = 0
         while position < len(paths):
-            with self._use_connection(READ_TIMEOUT_S) as connection, connection.sock.makefile("rb", buffering=0) as raw:
+            with self._use_connection(self.address, READ_TIMEOUT_S) as checkout, \
+                    checkout.connection.sock.makefile("rb", buffering=0) as raw:
+                connection = checkout.connection
                 responses, sent_count, is_open = PipelinedResponses(raw), position, True
                 while position < len(paths) and is_open:
                     if sent_count - position <= PIPELINE_WINDOW // 2:
@@ -246,12 +284,13 @@ class Transport:
                         connection.send_ahead(method, ahead, headers)
                         sent_count += len(ahead)
                     with responses.next_response(method) as response:
+                        self._learn(connection, response)
                         outcome: T | ApiError = self._find_refusal(connection, response) or read(position, response)
                         response.read()
                         is_open = not response.will_close  # as a proxy does after some number of requests
                     position += 1
                     yield outcome
-                connection.is_idle = is_open
+                checkout.is_drained = is_open
 
     def retry(self, operation: Callable[[], T], repeatable: bool = True) -> T:
         """Call `operation` until it succeeds, or has kept failing for retry_s."""
@@ -308,6 +347,9 @@ class Transport:
                     if fields.get("event") == "end":
                         response.read()  # so that the connection can be used again
                         return
+                    label, _, comment = fields.get("", "").partition(": ")
+                    if label == SCHEDULERS_HEADER:
+                        self.schedulers.learn(comment, self.address)
                     if "id" in fields:
                         next_headers["Last-Event-ID"] = fields["id"]
                     yield (fields["event"], json.loads(fields["data"])) if "data" in fields else None

@@ -16,6 +16,7 @@
 #include "cli/slurm/runtime/rlimits.h"
 #include "core/base/gpu_list.h"
 #include "core/base/must.h"
+#include "sched/os/isolated_view.h"
 #include "sched/proto/exec/job_tmpdir.h"
 
 static struct rlimit original_file_limit;
@@ -221,8 +222,13 @@ int slurm_open_output(const char *path, bool append)
 		     O_WRONLY | O_CREAT | O_CLOEXEC | O_APPEND | (append ? 0 : O_TRUNC), 0666);
 
 	if (fd < 0)
-		slurm_fail("cannot open the output file %s: %s", path, strerror(errno));
-	return fd;
+		slurm_fail("cannot open the output file %s: %s%s", path, strerror(errno),
+			   isolated_view_explain(errno));
+	if (fd < 0 || !isolated_view_is_transient(path))
+		return fd;
+	close(fd);
+	slurm_fail(TRANSIENT_OUTPUT_FORMAT, path);
+	return -1;
 }
 
 void slurm_raise_file_limit(void)

@@ -35,6 +35,7 @@
 #include "core/os/deadline_notice.h"
 #include "core/os/fd.h"
 #include "sched/job/arrays/array.h"
+#include "sched/os/isolated_view.h"
 #include "sched/os/supervisor_status.h"
 #include "sched/proto/exec/exec_options.h"
 #include "sched/proto/exec/job_token.h"
@@ -379,7 +380,10 @@ static int report_bad_directory(const struct supervisor *s, const char *director
 
 	if (error != EACCES)
 		supervisor_status_set_fault(START_FAULT_SETUP);
-	if (error == ENOENT)
+	if (error == ENOENT && isolated_view_is_sandbox())
+		advice = "; " SANDBOX_VIEW_TEXT
+			 ". Use -D /tmp -o /dev/stdout, and read `witan logs`";
+	else if (error == ENOENT)
 		advice = "; the workers need a shared directory";
 	else if (error == EACCES)
 		advice = slurm_printf("; the job runs as %s. If that is not your account, ask an "
@@ -404,6 +408,9 @@ static int start_script(struct supervisor *s)
 		return slurm_fail("the job names no directory");
 	if (chdir(directory) != 0)
 		return report_bad_directory(s, directory, errno);
+	if (strcmp(directory, "/") != 0 && isolated_view_is_in_stand_in())
+		return report_bad_directory(s, directory,
+					    isolated_view_is_sandbox() ? ENOENT : EACCES);
 	slurm_set_variable("PWD", directory);
 	if ((is_batch ? open_script_files(s) : redirect_input(path)) != 0)
 		return 1;

@@ -203,7 +203,8 @@ spec:
         - name: witan
           image: witan:0.7.0
           # A pod cannot throttle its jobs, so by default a job with --cpu would wait for another worker.
-          args: [worker, --invite_file=/etc/witan/invite, --require_cpu_limit=no]
+          # Nor can it create the namespaces that isolate them, so its users have to trust each other.
+          args: [worker, --invite_file=/etc/witan/invite, --require_cpu_limit=no, --job_isolation=no]
           readinessProbe:
             exec:
               command: [witan, status, --ready]

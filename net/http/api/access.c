@@ -159,9 +159,7 @@ static API_SCHEMA(removal_item_schema, "UserRemovalItem", NULL,
 			"token, invite, calendar_entry, service, jobs, account, user or login_node",
 			.required = true),
 		  FIELD("name", STRING, "Its name or id; for jobs, their owner", .required = true),
-		  FIELD("outcome", STRING,
-			"revoked, paused, handed_over, remains, or unfinished if there was too "
-			"much to change",
+		  FIELD("outcome", STRING, "revoked, paused, handed_over or remains",
 			.required = true),
 		  FIELD("message", STRING, "For people, with the command that ends what remains",
 			.required = true));
@@ -177,6 +175,10 @@ static void on_user_removed(struct api_call *call, struct bytes body)
 
 	if (user_removal_decode(body, &removal) != OK) {
 		api_fail_bad_response(call);
+		return;
+	}
+	if (removal_count_unfinished(removal.items) > 0) {
+		api_fail(call, 409, NULL, USER_REMOVAL_UNFINISHED);
 		return;
 	}
 	json_t *items = json_array();
@@ -211,7 +213,8 @@ const struct api_operation api_user_remove = {
 	.summary = "Remove a user",
 	.description =
 		"Revokes the tokens and invites that the user or their tokens made, and pauses "
-		"their calendar entries.",
+		"their calendar entries. If those are too many, it removes the user and fails with "
+		"409.",
 	.handler = remove_user,
 	.rpc = RPC_USER_REMOVE,
 	.query = &remove_schema,

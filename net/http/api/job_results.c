@@ -225,11 +225,32 @@ static void begin_source(struct api_call *call, uint32_t source)
 static void record_loss(struct results_call *r, enum loss_kind kind,
 			const struct results_text *text, unsigned status)
 {
+	/* A client must not conclude that all is lost, so this loss is always reported. */
+	const bool is_first_temporary = status == 503 && r->first_lost_status != 503;
+
+	if (is_first_temporary)
+		r->has_reported[kind] = false;
 	add_warning(r, &(struct result_loss){kind, "", text->s});
-	if (kind == LOSS_LOST && !r->first_lost.s[0]) {
+	if (kind == LOSS_LOST && (!r->first_lost.s[0] || is_first_temporary)) {
 		r->first_lost = *text;
 		r->first_lost_status = status;
 	}
+}
+
+/* Does nothing if the warning was left out. */
+static void flag_warning(struct results_call *r, size_t position, const char *flag)
+{
+	if (position < json_array_size(r->warnings))
+		json_object_set_new(json_array_get(r->warnings, position), flag, json_true());
+}
+
+/* The header tells a client that another scheduler would answer the same. */
+static void fail_for_loss(struct api_call *call, unsigned status, const char *text,
+			  const char *advice)
+{
+	if (status == 503 && !call->streaming)
+		exchange_add_header(call->x, "Preference-Applied", "wait=0");
+	api_fail(call, status, NULL, "%s%s", text, advice);
 }
 
 /* An element's own ID would not tell which one it is. */
@@ -240,7 +261,7 @@ static struct results_text describe_failure(const struct results_call *r, struct
 
 	if (!id_equal(r->reader.source.attempt.job, r->page.job))
 		text_append(text.s, sizeof(text.s), "element %u: ", r->reader.source.index);
-	text_append(text.s, sizeof(text.s), "%s", failure.s);
+	text_append(text.s, sizeof(text.s), "%s" RESULTS_RETRY_ADVICE, failure.s);
 	return text;
 }
 
@@ -258,15 +279,15 @@ static void fail_source(struct api_call *call, struct bytes why, bool is_out_of_
 	const bool is_damaged = r->reader.damaged_count > 0;
 	const bool was_saved = is_damaged || source->succeeded;
 	const bool is_released = source->was_confirmed && r->warnings && !is_down;
-	const unsigned status = is_damaged ? 409 : 404;
+	const unsigned status = is_down ? 503 : is_damaged ? 409 : 404;
 	const bool is_single = results_page_is_single(&r->page, r->request.cursor);
 
 	if (r->reader.offset > 0 || (was_saved && is_single && !is_released)) {
-		api_fail(call, status, NULL, "%s", text.s);
+		fail_for_loss(call, status, text.s, "");
 		return;
 	}
 	if (!r->warnings && !is_single) {
-		api_fail(call, status, NULL, "%s" WARNINGS_ADVICE, text.s);
+		fail_for_loss(call, status, text.s, WARNINGS_ADVICE);
 		return;
 	}
 	if (!is_released) {
@@ -277,11 +298,12 @@ static void fail_source(struct api_call *call, struct bytes why, bool is_out_of_
 		const size_t position = json_array_size(r->warnings);
 
 		record_loss(r, is_lost ? LOSS_LOST : LOSS_MISSING, &text, status);
-		if (!never_saved)
+		if (never_saved)
+			flag_warning(r, position, "never_saved");
+		else
 			r->must_not_confirm = true;
-		else if (json_array_size(r->warnings) > position)
-			json_object_set_new(json_array_get(r->warnings, position), "never_saved",
-					    json_true());
+		if (is_down)
+			flag_warning(r, position, "temporary");
 	} else {
 		result_losses_add_cached(r->losses, 1);
 	}
@@ -540,7 +562,7 @@ static void continue_stream(struct exchange *x)
 	} else if (r->has_archives || (r->is_unmerged && r->warnings)) {
 		end_stream(call);
 	} else if (r->first_lost.s[0]) {
-		api_fail(call, r->first_lost_status, NULL, "%s", r->first_lost.s);
+		fail_for_loss(call, r->first_lost_status, r->first_lost.s, "");
 	} else {
 		api_fail(call, 404, NULL, RESULTS_NOT_FOUND);
 	}
@@ -567,7 +589,7 @@ static API_SCHEMA(
 	      ", whose owner is `" REPORT_OWNER
 	      "`: a list of {kind, path, message, incomplete}. `incomplete` is true for a loss "
 	      "that would have failed the request. One of kind `missing` has never_saved if there "
-	      "is nothing of it to confirm"),
+	      "is nothing of it to confirm. One has temporary if its worker is only down"),
 	FIELD("dry_run", BOOL,
 	      "Read and check the results, but leave them out. Tells why a transfer broke off"),
 	FIELD("unmerged", BOOL,

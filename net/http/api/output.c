@@ -150,12 +150,16 @@ static void on_loss(void *context, const struct output_loss *loss)
 
 static void on_gap(void *context, uint32_t stream, uint64_t bytes)
 {
+	struct reader *r = context;
 	const struct output_loss cut = {
 		.stream = stream,
 		.bytes = bytes,
 		.reason = BYTES("the worker's disk was full, or the output exceeded its limit")};
 
-	on_loss(context, &cut);
+	if (r->status.output_is_log)
+		output_writer_trim(&r->writer, stream, bytes);
+	else
+		on_loss(r, &cut);
 }
 
 static void finish(struct reader *r)

@@ -35,7 +35,9 @@ static API_SCHEMA(data_schema, "OutputData", &origin_schema,
 static API_SCHEMA(gap_schema, "OutputGap", &origin_schema,
 		  FIELD("stream", STRING, "Null for both", .choices = stream_names),
 		  FIELD("bytes", INTEGER, "How much is missing, if known"),
-		  FIELD("reason", STRING, "Why it is missing", .required = true));
+		  FIELD("reason", STRING, "Why it is missing", .required = true),
+		  FIELD("trimmed", BOOL,
+			"It is the oldest output of a job with `always`, so this is no failure"));
 
 const struct api_event output_events[] = {
 	{"status", &job_status_schema},
@@ -153,16 +155,28 @@ void output_writer_attempt(struct output_writer *writer, const char *step_name)
 			   json_pack("{s:o}", "name", value_from_string(step_name)));
 }
 
-void output_writer_gap(struct output_writer *writer, uint32_t stream, uint64_t bytes,
-		       struct bytes reason)
+static void send_gap(struct output_writer *writer, uint32_t stream, uint64_t bytes,
+		     struct bytes reason, bool is_trimmed)
 {
 	if (!writer->call->operation->events)
 		return;
 	output_writer_flush(writer);
 	send_event(writer, "gap", stream, bytes,
-		   json_pack("{s:s*,s:o*,s:o}", "stream", stream_names[stream], "bytes",
+		   json_pack("{s:s*,s:o*,s:o,s:b}", "stream", stream_names[stream], "bytes",
 			     bytes ? value_from_u64(bytes) : NULL, "reason",
-			     value_from_bytes(reason)));
+			     value_from_bytes(reason), "trimmed", is_trimmed));
+}
+
+void output_writer_gap(struct output_writer *writer, uint32_t stream, uint64_t bytes,
+		       struct bytes reason)
+{
+	send_gap(writer, stream, bytes, reason, false);
+}
+
+void output_writer_trim(struct output_writer *writer, uint32_t stream, uint64_t bytes)
+{
+	send_gap(writer, stream, bytes, BYTES("a job with `always` keeps only its latest output"),
+		 true);
 }
 
 void output_writer_flush(struct output_writer *writer)

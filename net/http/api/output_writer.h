@@ -26,5 +26,7 @@ void output_writer_attempt(struct output_writer *writer, const char *step_name);
 /* `bytes` are missing from a stream, or with STREAM_COUNT, an unknown amount from both. */
 void output_writer_gap(struct output_writer *writer, uint32_t stream, uint64_t bytes,
 		       struct bytes reason);
+/* The same for the oldest part of a log, which does not make the output incomplete. */
+void output_writer_trim(struct output_writer *writer, uint32_t stream, uint64_t bytes);
 /* Write what was held back. Call at the end of an attempt. */
 void output_writer_flush(struct output_writer *writer);

@@ -91,7 +91,9 @@ static API_SCHEMA(confirm_schema, NULL, NULL,
 static API_SCHEMA(loss_schema, "ConfirmLossRequest", &confirm_schema,
 		  FIELD("nodes", STRING, "Every voter that is lost", .required = true, .list = true,
 			.min = 1, .max = NAME_MAX_LEN, .min_items = 1,
-			.max_items = STORE_REPLICAS_MAX));
+			.max_items = STORE_REPLICAS_MAX),
+		  FIELD("force", BOOL,
+			"Continue even if that drops jobs which a running node has"));
 
 static API_SCHEMA(retire_schema, "RetireRequest", &confirm_schema,
 		  FIELD("side", STRING, "The side to retire, from /v1/store", .required = true,
@@ -123,7 +125,8 @@ static void recover(struct api_call *call)
 	const json_t *nodes = json_object_get(call->input, "nodes");
 	struct recovery_request request = {.execute = value_has(call->input, "confirm"),
 					   .name_count =
-						   nodes ? (uint32_t)json_array_size(nodes) : 1};
+						   nodes ? (uint32_t)json_array_size(nodes) : 1,
+					   .force = value_bool(call->input, "force")};
 
 	if (request.execute &&
 	    text_to_u64(value_string(call->input, "confirm"), &request.digest) != OK) {
@@ -143,7 +146,8 @@ const struct api_operation api_confirm_loss = {
 	.id = "confirmLoss",
 	.summary = "Recover after permanently losing a majority of the voters",
 	.description =
-		"If they are in fact running in another partition, the result is a split brain.",
+		"If they are in fact running in another partition, the jobs that they accept there "
+		"are dropped.",
 	.handler = recover,
 	.rpc = RPC_CONFIRM_LOSS,
 	.body = &loss_schema,

@@ -153,8 +153,8 @@ static API_SCHEMA(run_schema, "RunRequest", NULL, FIELD_PARAMETERS, FIELD_START_
 
 static void send_service_run(struct api_call *call)
 {
-	struct service_submit_request request = {.not_before_us =
-							 value_time_us(call->input, "start_at")};
+	struct service_submit_request request = {
+		.not_before_us = value_time_us(call->input, "start_at"), .allows_always = true};
 	AUTO_BUFFER settings = BUFFER_INIT(JOB_TEXT_MAX);
 
 	memcpy(request.key, call->key, sizeof(request.key));

@@ -52,6 +52,8 @@ struct exchange {
 	 * unverified until an RPC succeeds. */
 	struct bytes token;
 	const char *client;       /* the peer's IP address */
+	bool is_relayed;          /* the client has addressed a former scheduler */
+	bool is_authenticated;    /* the agent has accepted `token` */
 	uint64_t now_us, wall_us; /* updated before every callback */
 	uint8_t random[16];       /* different for every request */
 	void *state;              /* see exchange_state_new() */

@@ -40,5 +40,8 @@
 /* Between comments on a quiet event stream. Below the idle timeouts of proxies. */
 #define HTTP_HEARTBEAT_MS 15000u
 
+/* What a relay holds for each direction of a connection. */
+#define HTTP_RELAY_CHUNK (32u << 10)
+
 /* Password hashes that wait for the one hashing thread: about three seconds of work. */
 #define HTTP_OFFLOADS_MAX 64u

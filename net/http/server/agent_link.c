@@ -49,6 +49,7 @@ struct agent_call {
 	struct agent_caller caller; /* `calls` is NULL once detached */
 	LIST_ENTRY(agent_call) in_caller;
 	enum rpc_method method;
+	bool has_token;
 	uint64_t id; /* 0 until sent */
 	uint64_t deadline_ms;
 	struct buffer encoded; /* freed when sent */
@@ -126,11 +127,13 @@ static void call_free(struct agent_call *call)
 static void call_deliver(struct agent_call *call, struct rpc_response response)
 {
 	struct agent_caller caller = call->caller;
+	const bool proves_token = call->has_token && response.code == EXIT_OK;
 
 	if (exchange_rpc_is_last(call->method, &response))
 		call_free(call);
 	if (!caller.calls)
 		return;
+	caller.exchange->is_authenticated |= proves_token;
 	caller.exchange->now_us = clock_now_us();
 	caller.exchange->wall_us = clock_wall_us();
 	caller.done(caller.exchange, caller.tag, &response);
@@ -189,6 +192,7 @@ void agent_link_call(struct agent_link *link, const struct rpc_request *request,
 
 	call->caller = caller;
 	call->method = (enum rpc_method)request->method;
+	call->has_token = token != NULL;
 	call->deadline_ms = uv_now(link->loop) + QUEUE_TIMEOUT_MS;
 	if (caller.calls)
 		LIST_INSERT_HEAD(caller.calls, call, in_caller);
@@ -199,6 +203,12 @@ void agent_link_call(struct agent_link *link, const struct rpc_request *request,
 	call_enqueue(&lane->unsent, call);
 	if (err != OK)
 		call_fail(link, call, EXIT_USAGE, "the request is too large");
+	else if (caller.exchange && caller.exchange->is_relayed &&
+		 rpc_method_info(request->method)->changes_receiver)
+		call_fail(
+			link, call, EXIT_USAGE,
+			"this request acts on the scheduler that gets it, but this machine is now "
+			"a worker; send it to a scheduler's own address");
 	else if (lane->unsent.bytes > QUEUE_BYTES_MAX)
 		call_fail(link, call, EXIT_NO_DIRECTOR, overloaded);
 }

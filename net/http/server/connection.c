@@ -3,9 +3,11 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <sodium.h>
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "core/base/bytes_ops.h"
 #include "core/base/must.h"
 #include "net/http/base/limits.h"
 #include "net/os/sockaddr.h"
@@ -127,6 +129,8 @@ static void on_closed(uv_handle_t *handle)
 	struct connection *c = handle->data;
 
 	tls_release(c->pair);
+	buffer_fini(&c->relay_header);
+	free(c->relay_names);
 	free(c);
 }
 
@@ -183,7 +187,8 @@ void connections_notify(void *context, struct MHD_Connection *mhd, void **socket
 		c = TAILQ_PREV(c, connection_list, entry);
 	*socket_context = c;
 	c->mhd = mhd;
-	c->pair = tls_acquire(all->tls);
+	c->pair =
+		c->relay_names ? tls_acquire_for(all->tls, c->relay_names) : tls_acquire(all->tls);
 	(void)gnutls_credentials_set(tls_session(c), GNUTLS_CRD_CERTIFICATE, c->pair->credentials);
 	handshake_run(c);
 }
@@ -200,6 +205,71 @@ static void start_tls(struct connection *c)
 	if (c->mhd_fd < 0 ||
 	    MHD_add_connection(c->owner->daemon, c->mhd_fd, &peer.any, len) != MHD_YES)
 		start_draining(c);
+}
+
+static void hand_over(struct connection *c)
+{
+	const int fd = fcntl(c->fd, F_DUPFD_CLOEXEC, 0);
+
+	if (fd >= 0)
+		c->owner->hand_over(c->owner->hand_over_context, fd, c->peer);
+	drop(c);
+}
+
+/* The MAC vouches for a relay, so one in the range of public_proxies needs no PROXY header. */
+static bool is_greeted_by_relay(const struct connection *c)
+{
+	uint8_t first;
+
+	if (c->owner->hand_over || c->needs_relay_header || c->relay_names ||
+	    c->proxy_header_received > 0)
+		return false;
+	return recv(c->fd, &first, 1, MSG_PEEK) == 1 && first == RELAY_GREETING;
+}
+
+/* Returns false if the peer has left. */
+static bool challenge_relay(struct connection *c)
+{
+	c->needs_proxy_header = false;
+	c->needs_relay_header = true;
+	buffer_init(&c->relay_header, RELAY_HEADER_MAX);
+	randombytes_buf(c->challenge.nonce, sizeof c->challenge.nonce);
+	return recv(c->fd, &c->challenge.greeting, 1, 0) == 1 &&
+	       send(c->fd, &c->challenge, sizeof c->challenge, MSG_NOSIGNAL) == sizeof c->challenge;
+}
+
+static bool accept_introduction(struct connection *c)
+{
+	struct relay_introduction introduction;
+
+	if (relay_header_decode(buffer_bytes(&c->relay_header), &c->challenge,
+				c->owner->settings->relay_key, &introduction) != OK ||
+	    addr_parse(introduction.client, 0, &c->peer) != OK)
+		return false;
+	c->relay_names = must_malloc(introduction.names.len + 1);
+	(void)bytes_to_string(introduction.names, c->relay_names, introduction.names.len + 1);
+	c->needs_relay_header = false;
+	buffer_fini(&c->relay_header);
+	return true;
+}
+
+/* Like read_proxy_header(). */
+static bool read_relay_header(struct connection *c)
+{
+	struct buffer *header = &c->relay_header;
+	const size_t missing = relay_header_len(buffer_bytes(header)) - header->len;
+	uint8_t *space = buffer_reserve(header, missing);
+
+	if (!space)
+		return false;
+	const ssize_t len = recv(c->fd, space, missing, 0);
+
+	if (len <= 0)
+		return len < 0 && errno == EAGAIN;
+	header->len += (size_t)len;
+	const size_t expected = relay_header_len(buffer_bytes(header));
+
+	return expected == header->len ? accept_introduction(c) : expected > 0;
 }
 
 /* Reads nothing beyond the header. It is mandatory: otherwise a client could send its own through
@@ -232,6 +302,16 @@ static void on_socket_event(uv_poll_t *poll, int error, int events)
 		handshake_run(c);
 		return;
 	}
+	if (is_new && !error && is_greeted_by_relay(c)) {
+		if (!challenge_relay(c))
+			drop(c);
+		return;
+	}
+	if (c->needs_relay_header) {
+		if (error || !read_relay_header(c))
+			drop(c);
+		return;
+	}
 	if (c->needs_proxy_header) {
 		if (error || !read_proxy_header(c))
 			drop(c);
@@ -251,7 +331,7 @@ static void on_socket_event(uv_poll_t *poll, int error, int events)
 	if (len <= 0) {
 		drop(c);
 	} else if (is_new && input[0] == TLS_HANDSHAKE_RECORD) {
-		start_tls(c);
+		(c->owner->hand_over ? hand_over : start_tls)(c);
 	} else if (is_new) {
 		/* A redirect would hide that the client has just sent its token unencrypted. */
 		connection_send_error(c, 400, "invalid_request",
@@ -285,7 +365,7 @@ static void connection_open(struct connections *all, int fd, struct addr peer)
 	c->owner = all;
 	c->fd = fd;
 	c->peer = peer;
-	c->needs_proxy_header = proxy_list_contains(all->tls->settings.proxies, peer);
+	c->needs_proxy_header = proxy_list_contains(all->settings->proxies, peer);
 	c->poll.data = c;
 	TAILQ_INSERT_TAIL(&all->list, c, entry);
 	all->count++;
@@ -332,19 +412,25 @@ static void on_sweep(uv_timer_t *timer)
 		uv_poll_start(&all->listener_poll, UV_READABLE, on_listener_ready);
 }
 
+/* Keepalives end a quiet stream whose peer has lost power. */
+void connection_tune_socket(int fd)
+{
+	const int yes = 1, idle_s = KEEPALIVE_IDLE_S, unsent = UNSENT_BYTES_MAX;
+
+	(void)setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &yes, sizeof yes);
+	(void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPIDLE, &idle_s, sizeof idle_s);
+	(void)setsockopt(fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &unsent, sizeof unsent);
+}
+
 void connections_start(struct connections *all, uv_loop_t *loop)
 {
 	long affordable = (sysconf(_SC_OPEN_MAX) - (long)FD_RESERVE_MAX) / 2;
-	int yes = 1, idle_s = KEEPALIVE_IDLE_S, unsent = UNSENT_BYTES_MAX;
 
 	all->limit = affordable > 0 && affordable < (long)HTTP_CONNECTIONS_MAX
 			     ? (uint32_t)affordable
 			     : HTTP_CONNECTIONS_MAX;
 	TAILQ_INIT(&all->list);
-	/* Accepted sockets inherit these. Keepalives end a quiet stream whose client has lost power. */
-	(void)setsockopt(all->listener, SOL_SOCKET, SO_KEEPALIVE, &yes, sizeof yes);
-	(void)setsockopt(all->listener, IPPROTO_TCP, TCP_KEEPIDLE, &idle_s, sizeof idle_s);
-	(void)setsockopt(all->listener, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &unsent, sizeof unsent);
+	connection_tune_socket(all->listener); /* accepted sockets inherit that */
 	int rc = uv_poll_init(loop, &all->listener_poll, all->listener);
 
 	must(rc == 0);

@@ -10,6 +10,7 @@
 #include <uv.h>
 
 #include "net/http/base/proxy_header.h"
+#include "net/http/base/relay_header.h"
 #include "net/http/server/tls.h"
 
 enum connection_state {
@@ -29,12 +30,16 @@ struct connection {
 	uint64_t deadline_ms;
 	int fd;
 	uv_poll_t poll;
-	struct addr peer; /* replaced by the client that a PROXY header names */
+	struct addr peer; /* replaced by the client that a PROXY header or a relay names */
 	bool needs_proxy_header;
 	uint8_t proxy_header[PROXY_HEADER_MAX];
 	size_t proxy_header_received;
-	bool peer_left; /* a request must not wait any longer */
-	bool dropped;   /* shut down by us; libmicrohttpd has yet to notice */
+	bool needs_relay_header;
+	struct relay_challenge challenge;
+	struct buffer relay_header;
+	char *relay_names; /* NULL unless a relay has introduced the client */
+	bool peer_left;    /* a request must not wait any longer */
+	bool dropped;      /* shut down by us; libmicrohttpd has yet to notice */
 	int mhd_fd;
 	struct MHD_Connection *mhd;
 	struct tls_pair *pair;
@@ -48,6 +53,10 @@ struct connections {
 	struct MHD_Daemon *daemon;
 	bool daemon_has_work; /* MHD_run() is due even if no socket is ready */
 	struct tls *tls;
+	const struct https_settings *settings;
+	/* A relay has this in place of `daemon` and `tls`. It takes a socket on which TLS is unread. */
+	void (*hand_over)(void *context, int fd, struct addr client);
+	void *hand_over_context;
 	TAILQ_HEAD(connection_list, connection) list; /* least recently active first */
 	uint32_t count, limit;
 	LIST_HEAD(, connection) running_handshakes;
@@ -56,7 +65,7 @@ struct connections {
 	uv_timer_t sweep_timer;
 };
 
-/* Start accepting. `daemon`, `tls` and `listener` must be set. */
+/* Start accepting. `daemon`, `tls`, `settings` and `listener` must be set. */
 void connections_start(struct connections *all, uv_loop_t *loop);
 /* For MHD_OPTION_NOTIFY_CONNECTION, with the struct connections as its context. */
 void connections_notify(void *context, struct MHD_Connection *mhd, void **socket_context,
@@ -64,6 +73,9 @@ void connections_notify(void *context, struct MHD_Connection *mhd, void **socket
 /* Call after MHD_run(). In epoll mode libmicrohttpd retries an incomplete TLS handshake in a busy
  * loop, so suspend such connections until their socket is ready. */
 void connections_park_handshakes(struct connections *all);
+
+/* Set keepalives, and bound the unsent data. */
+void connection_tune_socket(int fd);
 
 struct connection *connection_of(struct MHD_Connection *mhd);
 /* Enter a state, and start its timeout. */

@@ -171,6 +171,13 @@ static void add_header(struct exchange *x, const char *name, const char *value)
 		headers->len = len;
 }
 
+/* The cluster's private addresses are not for strangers. */
+static bool has_schedulers_to_tell(const struct request *r)
+{
+	return r->exchange.is_authenticated && r->server->schedulers[0] &&
+	       r->schedulers_revision != r->server->schedulers_revision;
+}
+
 /* libmicrohttpd rejects a header that contains a line break. */
 static void set_response(struct request *r, unsigned status, const char *type,
 			 struct MHD_Response *response)
@@ -189,6 +196,10 @@ static void set_response(struct request *r, unsigned status, const char *type,
 				MHD_get_response_header(response, "ETag") ? "no-cache"
 									  : "no-store");
 	MHD_add_response_header(response, "Witan-Version", WITAN_VERSION);
+	if (has_schedulers_to_tell(r)) {
+		MHD_add_response_header(response, "Witan-Schedulers", r->server->schedulers);
+		r->schedulers_revision = r->server->schedulers_revision;
+	}
 	for (size_t i = 0; i < sizeof security_headers / sizeof security_headers[0]; i++)
 		MHD_add_response_header(response, security_headers[i].name,
 					security_headers[i].value);
@@ -295,12 +306,20 @@ static void stream_write(struct exchange *x, struct bytes data, exchange_fn *dra
 	connection_resume(r->connection);
 }
 
+/* A stream can outlast every scheduler that its header has named. */
 static void on_heartbeat(uv_timer_t *timer)
 {
 	struct request *r = timer->data;
+	char comment[sizeof r->server->schedulers + 32];
 
-	if (r->output.len == 0)
+	if (has_schedulers_to_tell(r)) {
+		r->schedulers_revision = r->server->schedulers_revision;
+		snprintf(comment, sizeof comment, ": Witan-Schedulers: %s\n\n",
+			 r->server->schedulers);
+		stream_write(&r->exchange, bytes_str(comment), NULL);
+	} else if (r->output.len == 0) {
 		stream_write(&r->exchange, BYTES(":\n\n"), NULL);
+	}
 }
 
 static bool stream_begin(struct exchange *x, const char *type)
@@ -348,7 +367,10 @@ struct request *request_open(struct server *server, struct connection *connectio
 	r->server = server;
 	r->connection = connection;
 	r->client = addr_ip_text(connection->peer);
-	r->exchange = (struct exchange){.ops = &ops, .site = &server->site, .client = r->client.s};
+	r->exchange = (struct exchange){.ops = &ops,
+					.site = &server->site,
+					.client = r->client.s,
+					.is_relayed = connection->relay_names != NULL};
 	randombytes_buf(r->exchange.random, sizeof r->exchange.random);
 	buffer_init(&r->body, HTTP_BODY_MAX);
 	buffer_init(&r->extra_headers, HTTP_HEADERS_MAX);

@@ -34,6 +34,7 @@ struct request {
 	size_t output_sent;
 	exchange_fn *drained;
 	uv_timer_t heartbeat;
+	uint64_t schedulers_revision; /* what this client has been told */
 };
 
 struct request *request_open(struct server *server, struct connection *connection);

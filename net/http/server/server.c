@@ -5,6 +5,7 @@
 #include <sodium.h>
 #include <unistd.h>
 
+#include "core/base/text.h"
 #include "net/http/base/limits.h"
 #include "net/http/server/receive.h"
 #include "net/http/server/request.h"
@@ -114,8 +115,10 @@ bool server_start(struct server *s, uv_loop_t *loop, struct tls *tls, exchange_f
 	s->handler = handler;
 	s->agent = agent_link_open(loop, tls->settings.socket);
 	site_init(&s->site, tls);
-	s->connections =
-		(struct connections){.daemon = daemon, .tls = tls, .listener = HTTPS_LISTENER_FD};
+	s->connections = (struct connections){.daemon = daemon,
+					      .tls = tls,
+					      .settings = &tls->settings,
+					      .listener = HTTPS_LISTENER_FD};
 	connections_start(&s->connections, loop);
 	uv_idle_init(loop, &s->stay_awake);
 	uv_prepare_init(loop, &s->before_sleep);
@@ -123,4 +126,16 @@ bool server_start(struct server *s, uv_loop_t *loop, struct tls *tls, exchange_f
 	uv_poll_start(&s->daemon_poll, UV_READABLE, on_daemon_ready);
 	uv_prepare_start(&s->before_sleep, before_sleep);
 	return true;
+}
+
+void server_set_schedulers(struct server *s, const struct https_schedulers *list)
+{
+	s->schedulers[0] = '\0';
+	for (uint32_t i = 0; i < list->count; i++) {
+		const char *name = list->items[i].certified_name;
+
+		text_append(s->schedulers, sizeof s->schedulers, "%s%s%s%s", i > 0 ? "," : "", name,
+			    name[0] ? "@" : "", addr_text(list->items[i].addr).s);
+	}
+	s->schedulers_revision++;
 }

@@ -14,6 +14,8 @@ struct server {
 	uv_poll_t daemon_poll;
 	uv_prepare_t before_sleep;
 	uv_idle_t stay_awake;
+	char schedulers[HTTPS_SCHEDULERS_MAX * (HTTPS_DNS_NAME_SIZE + ADDR_TEXT_LEN + 1)];
+	uint64_t schedulers_revision;
 	bool stopping; /* set to stop the loop once the finished responses are sent */
 
 	/* Usage, to compare with net/http/base/limits.h. */
@@ -24,3 +26,5 @@ struct server {
 /* Serve HTTPS_LISTENER_FD. `s` must be zeroed. Returns false if libmicrohttpd cannot start. */
 MUST_USE bool server_start(struct server *s, uv_loop_t *loop, struct tls *tls,
 			   exchange_fn *handler);
+/* Set what the header Witan-Schedulers tells authenticated clients. */
+void server_set_schedulers(struct server *s, const struct https_schedulers *list);

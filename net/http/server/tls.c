@@ -26,10 +26,15 @@ static struct tls_pair *pair_new(void)
 	return pair;
 }
 
+static struct tls_pair *pair_share(struct tls_pair *pair)
+{
+	pair->references++;
+	return pair;
+}
+
 struct tls_pair *tls_acquire(struct tls *tls)
 {
-	tls->current->references++;
-	return tls->current;
+	return pair_share(tls->current);
 }
 
 void tls_release(struct tls_pair *pair)
@@ -40,26 +45,46 @@ void tls_release(struct tls_pair *pair)
 	free(pair);
 }
 
+static void relayed_clear(struct tls_relayed *entry)
+{
+	tls_release(entry->pair);
+	free(entry->names);
+	*entry = (struct tls_relayed){0};
+}
+
+static void release_relayed(struct tls *tls)
+{
+	for (uint32_t i = 0; i < TLS_RELAYED_MAX; i++)
+		relayed_clear(&tls->relayed[i]);
+}
+
+static void release_certificates(struct tls *tls)
+{
+	tls_release(tls->current);
+	free(tls->issued_names);
+	release_relayed(tls);
+}
+
 /* Takes `pair` and `issued_names`. */
 static void install(struct tls *tls, struct tls_pair *pair, char *issued_names, time_t expires)
 {
 	struct https_status *status = &tls->status;
 
-	tls_release(tls->current);
-	free(tls->issued_names);
+	release_certificates(tls);
 	tls->current = pair;
 	tls->issued_names = issued_names;
 	status->expires_us = (uint64_t)expires * 1000000;
 	snprintf(status->fingerprint, sizeof status->fingerprint, "%s",
 		 issued_names ? tls->ca.fingerprint : "");
+	status->certified_name[0] = '\0';
 	snprintf(status->ca_pem, sizeof status->ca_pem, "%s", issued_names ? tls->ca.pem : "");
 }
 
 /* --- generated certificates --- */
 
 /* The interfaces with a default route have a quota of their own, so that service addresses on the
- * others cannot crowd them out. The caller frees the result. */
-static char *collect_names(const struct https_settings *settings, uint32_t *omitted)
+ * others cannot crowd them out. */
+char *tls_collect_names(const struct https_settings *settings, uint32_t *omitted)
 {
 	struct interface *interfaces;
 	uint32_t count = interfaces_list(&interfaces), routed = 0, others = 0;
@@ -92,7 +117,7 @@ static bool issue_if_needed(struct tls *tls, time_t now)
 {
 	const time_t start = now - now % RENEWAL_PERIOD_S;
 	uint32_t omitted = 0;
-	char *names = collect_names(&tls->settings, &omitted);
+	char *names = tls_collect_names(&tls->settings, &omitted);
 	bool is_current = tls->issued_names && strcmp(names, tls->issued_names) == 0 &&
 			  start == tls->period_start;
 	struct tls_pair *pair = is_current ? NULL : pair_new();
@@ -113,6 +138,27 @@ static bool issue_if_needed(struct tls *tls, time_t now)
 	tls_release(pair);
 	free(names);
 	return false;
+}
+
+struct tls_pair *tls_acquire_for(struct tls *tls, const char *names)
+{
+	if (!tls->issued_names)
+		return tls_acquire(tls);
+	for (uint32_t i = 0; i < TLS_RELAYED_MAX; i++)
+		if (tls->relayed[i].names && strcmp(tls->relayed[i].names, names) == 0)
+			return pair_share(tls->relayed[i].pair);
+	struct tls_pair *pair = pair_new();
+
+	if (!authority_issue(&tls->ca, names, tls->period_start, pair->credentials)) {
+		tls_release(pair);
+		return tls_acquire(tls);
+	}
+	struct tls_relayed *entry = &tls->relayed[tls->next_relayed];
+
+	tls->next_relayed = (tls->next_relayed + 1) % TLS_RELAYED_MAX;
+	relayed_clear(entry);
+	*entry = (struct tls_relayed){.names = must_strdup(names), .pair = pair};
+	return pair_share(pair);
 }
 
 bool tls_renew(struct tls *tls, time_t now)
@@ -154,9 +200,27 @@ static bool check_file(struct tls *tls, const char *setting, const char *path)
 	return false;
 }
 
+/* Its first host name, where any label will do for a wildcard. Empty if it has none. */
+static void find_certified_name(gnutls_x509_crt_t crt, char out[HTTPS_DNS_NAME_SIZE])
+{
+	for (unsigned i = 0;; i++) {
+		size_t size = HTTPS_DNS_NAME_SIZE;
+		const int type = gnutls_x509_crt_get_subject_alt_name(crt, i, out, &size, NULL);
+
+		if (type == GNUTLS_SAN_DNSNAME && authority_name_is_valid(bytes_str(out)))
+			break;
+		if (type < 0 && type != GNUTLS_E_SHORT_MEMORY_BUFFER) {
+			out[0] = '\0';
+			return;
+		}
+	}
+	if (out[0] == '*')
+		out[0] = 's';
+}
+
 /* Returns NULL, or the reason why the pair is unusable. */
 static const char *read_pair(const struct https_settings *settings, struct tls_pair *pair,
-			     time_t now, time_t *expires)
+			     time_t now, time_t *expires, char name[HTTPS_DNS_NAME_SIZE])
 {
 	gnutls_x509_crt_t *chain = NULL;
 	unsigned count = 0;
@@ -168,6 +232,7 @@ static const char *read_pair(const struct https_settings *settings, struct tls_p
 	if (rc < 0)
 		return gnutls_strerror(rc);
 	*expires = gnutls_x509_crt_get_expiration_time(chain[0]);
+	find_certified_name(chain[0], name);
 	for (unsigned i = 0; i < count; i++)
 		gnutls_x509_crt_deinit(chain[i]);
 	gnutls_free(chain);
@@ -177,13 +242,14 @@ static const char *read_pair(const struct https_settings *settings, struct tls_p
 static bool load_files(struct tls *tls, time_t now)
 {
 	const struct https_settings *settings = &tls->settings;
+	char name[HTTPS_DNS_NAME_SIZE] = "";
 	time_t expires = 0;
 
 	if (!check_file(tls, "public_cert_file", settings->cert_file) ||
 	    !check_file(tls, "public_key_file", settings->key_file))
 		return false;
 	struct tls_pair *pair = pair_new();
-	const char *problem = read_pair(settings, pair, now, &expires);
+	const char *problem = read_pair(settings, pair, now, &expires, name);
 
 	if (problem) {
 		snprintf(tls->status.error, sizeof tls->status.error,
@@ -193,6 +259,7 @@ static bool load_files(struct tls *tls, time_t now)
 		return false;
 	}
 	install(tls, pair, NULL, expires);
+	strcpy(tls->status.certified_name, name);
 	return true;
 }
 
@@ -203,6 +270,7 @@ static void replace_authority(struct tls *tls, const uint8_t seed[32])
 	const bool ok = authority_init(&tls->ca, seed);
 
 	must(ok); /* it worked at startup, and the old CA must not stay in use */
+	release_relayed(tls);
 	if (tls->issued_names)
 		tls->issued_names[0] = '\0'; /* forces a new certificate */
 }
@@ -237,7 +305,6 @@ bool tls_init(struct tls *tls, const struct https_settings *settings, time_t now
 
 void tls_fini(struct tls *tls)
 {
-	tls_release(tls->current);
-	free(tls->issued_names);
+	release_certificates(tls);
 	authority_fini(&tls->ca);
 }

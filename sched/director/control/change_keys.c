@@ -73,7 +73,8 @@ void change_keys_stage(struct director *d, struct pending_batch *batch)
 		const uint64_t keep_s = key->is_generated ? GENERATED_KEY_TTL_S : USER_KEY_TTL_S;
 		struct idempotency_record record = {.expires_us = d->wall_us + keep_s * SECOND_US,
 						    .epoch = d->fence.epoch,
-						    .subject = action->subject};
+						    .subject = action->subject,
+						    .is_unfinished = action->is_unfinished};
 
 		if (action->warning)
 			snprintf(record.warning, sizeof(record.warning), "%s", action->warning);

@@ -70,6 +70,8 @@ struct director {
 	struct job_events_state *job_events;
 	struct job_numbers_state *job_numbers;
 	struct job_timers_state *job_timers;
+	struct always_jobs_state *always_jobs;
+	struct fences_state *fences;
 	struct job_watch_state *job_watch;
 	struct key_rotation_state *key_rotation;
 	struct launch_tickets_state *launch_tickets;
@@ -99,6 +101,7 @@ struct director {
 	struct stamp_rewind_state *stamp_rewind;
 	struct stamps_state *stamps;
 	struct standbys_state *standbys;
+	struct stored_policy_state *stored_policy;
 	struct timeout_changes *timeout_changes;
 	struct txn_state *txn;
 	struct wait_reason_cache *wait_reason_cache;

@@ -23,6 +23,7 @@ struct job_size job_size_of(const struct job_spec *spec, struct resource_set *na
 				.never_preempts = job_spec_is_exec(spec),
 				.is_admin_exec = spec->is_admin_exec,
 				.is_packing_job = launch_is_packing_job(spec),
+				.is_always = spec->always,
 				.duration_us = job_size_duration_us(spec, 0),
 				.memory = amount_of(spec->exec_options.limits.memory)};
 
@@ -106,6 +107,8 @@ int job_size_compare(const struct job_size *a, const struct job_size *b)
 		return a->is_admin_exec - b->is_admin_exec;
 	if (a->is_packing_job != b->is_packing_job)
 		return a->is_packing_job - b->is_packing_job;
+	if (a->is_always != b->is_always)
+		return a->is_always - b->is_always;
 	if (a->cpu_percent != b->cpu_percent)
 		return a->cpu_percent < b->cpu_percent ? -1 : 1;
 	if (a->memory != b->memory)

@@ -18,6 +18,7 @@ struct job_size {
 	bool never_preempts; /* it is a part of `witan exec` */
 	bool is_admin_exec;  /* see sched/director/placement/admin_exec.h */
 	bool is_packing_job; /* see sched/director/rpc/job_pack.c */
+	bool is_always;      /* it needs no slot; see sched/director/control/jobs/always_jobs.h */
 	bool is_per_node;    /* the amounts are for all tasks on one worker */
 	/* Only in a class: it is of an array, or has been stopped for a shortage. See slot_limit.h. */
 	bool may_crowd;

@@ -24,6 +24,7 @@
 #include "sched/director/model/submitter_heap.h"
 #include "sched/director/model/turn.h"
 #include "sched/director/model/worker_table.h"
+#include "sched/proto/messages/job_authors.h"
 
 /* What a job needs from the workers that exist. That is its size, unless it is larger than all of
  * them: then it needs what the largest has, and runs there alone. */
@@ -58,6 +59,8 @@ struct worker_selector {
 	const struct worker_entry *largest;
 	int64_t least_cpu_percent, least_memory;
 	bool has_failed_prolog;
+	bool lacks_isolation;         /* some take only their own user's jobs */
+	struct node_user common_user; /* if so, all of them take this one's */
 };
 
 struct job_class {
@@ -126,11 +129,12 @@ struct job_flow {
 	struct flow_eligibility *own; /* owned; NULL until it is needed */
 	struct limit_wait limit_wait;
 	const struct owner_table *owners;
+	struct job_authors authors; /* see sched/director/model/record_authors.h */
 };
 
 struct submitter {
 	struct owner_entry *owner;
-	uint32_t level; /* the priority, and above all of those unless the jobs are preemptible */
+	uint32_t level; /* by priority: preemptible jobs, then others, then those with `always` */
 	struct turn turn;
 	LIST_HEAD(, job_flow) all_flows;
 	TAILQ_HEAD(, job_flow) waiting_flows;
@@ -173,6 +177,7 @@ struct flow_key {
 	uint64_t later_than_us;
 	const char *owner;
 	uint32_t priority;
+	struct job_authors authors;
 };
 
 void fair_queue_init(struct fair_queue *queue, struct worker_table *workers);

@@ -52,6 +52,7 @@ void job_index_fini(struct job_index *index)
 	dependency_index_fini(&index->inputs);
 	job_history_fini(&index->history);
 	array_index_fini(&index->arrays);
+	always_list_fini(&index->always);
 	run_estimates_fini(&index->estimates);
 	job_index_init(index, index->workers);
 }
@@ -330,6 +331,8 @@ static void copy_from_record(struct job_index *index, struct job_entry *entry,
 	entry->element_wait = element_wait_of(job);
 	entry->on_lost = (uint8_t)job->spec.on_lost;
 	entry->priority = (uint8_t)job->spec.priority;
+	entry->lease_ms = job->spec.lease_ms;
+	entry->is_always = job->spec.always;
 	entry->name_hash = job_name_hash(job->spec.name) % 128;
 	entry->step = job->step;
 	entry->attempt = job->attempt;
@@ -779,6 +782,7 @@ void job_index_load(struct job_index *index, const struct kv *map, uint32_t *unr
 
 		LIST_INIT(&worker->jobs);
 		worker->used_slots = 0;
+		worker->always_count = 0;
 		worker->vacated_jobs = 0;
 		worker->preassigned = 0;
 		LIST_INIT(&worker->pinned_jobs);

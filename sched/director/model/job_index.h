@@ -11,7 +11,7 @@
  *     shared workdir, it is also in that worker's `pinned_jobs`. A job is in the timer heap while it
  *     is scheduled with no pending change.
  *  4. A job is in a worker's list, exactly while it is assigned. It uses one slot and its allocation,
- *     unless it has vacated them.
+ *     unless it has vacated them. A job with `always` uses only its allocation.
  *  5. In a parallel block each step has its own entry, chained to the job's. Then 3 and 4 apply to
  *     the step entries instead of the job's, and they share its pending_token.
  *  6. An array is in the fair queue while it has an element left to start (array_index.h), and
@@ -21,6 +21,7 @@
 #pragma once
 
 #include "core/base/crc.h"
+#include "sched/director/model/always_list.h"
 #include "sched/director/model/array_index.h"
 #include "sched/director/model/attempt_state.h"
 #include "sched/director/model/dependency_index.h"
@@ -63,6 +64,7 @@ struct job_entry {
 	uint64_t preempted_us; /* when this director preempted the job; otherwise 0 */
 	uint64_t ended_us;
 	uint32_t kill_after_ms;
+	uint32_t lease_ms;        /* its own, or 0 */
 	uint32_t results_keep_s;  /* 0 if its workers did not say; TERM_S for KEEP_UNTIL_FETCHED */
 	uint32_t results_until_s; /* results.until_us, rounded up; UINT32_MAX for no term */
 	uint32_t record_size;     /* estimated, and only if it has results or unread output */
@@ -109,6 +111,8 @@ struct job_entry {
 	bool has_steps : 1;        /* more than one */
 	bool has_affinity : 1;
 	bool is_packing_job : 1;
+	bool is_always : 1;
+	bool awaits_repeat : 1; /* for control/jobs/always_jobs.c */
 	unsigned name_hash : 7;
 	unsigned element_wait : 2;      /* enum element_wait */
 	bool lacks_checkpoint : 1;      /* see checkpoint_needs_consent() */
@@ -157,7 +161,8 @@ struct job_index {
 	/* In order of submission, except that a retried job goes to the end. Array elements are in
 	 * neither this list nor the next. */
 	struct job_list active;
-	struct job_list ended;  /* in order of ending */
+	struct job_list ended; /* in order of ending */
+	struct always_list always;
 	struct job_order order; /* every job, including array elements */
 	struct job_history history;
 	struct array_index arrays;

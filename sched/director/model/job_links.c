@@ -40,6 +40,8 @@ void job_links_add_to_list(struct job_index *index, struct job_entry *entry)
 	struct array_state *array = job_index_parent_array(index, entry);
 
 	list->count++;
+	if (entry->is_always && list == &index->active)
+		always_list_add(&index->always, entry);
 	if (!array) {
 		TAILQ_INSERT_TAIL(&list->entries, entry, link);
 		return;
@@ -55,6 +57,10 @@ void job_links_remove_from_list(struct job_index *index, struct job_entry *entry
 
 	must(list->count > 0);
 	list->count--;
+	if (entry->is_always && list == &index->active) {
+		always_list_remove(&index->always, entry);
+		fair_queue_request_plan(&index->fair_queue); /* it may have kept room */
+	}
 	if (!array) {
 		TAILQ_REMOVE(&list->entries, entry, link);
 		return;

@@ -55,17 +55,22 @@ static struct job_entry *find_sibling(const struct worker_entry *worker,
 	return other && entry->parent && other->parent == entry->parent ? other : NULL;
 }
 
+static uint32_t *count_of(struct worker_entry *worker, const struct job_entry *entry)
+{
+	return entry->is_always ? &worker->always_count : &worker->used_slots;
+}
+
 void job_index_vacate(struct job_index *index, struct job_entry *entry)
 {
 	struct worker_entry *worker = entry->worker;
 
 	if (entry->has_vacated)
 		return;
-	must(worker->used_slots > 0);
+	must(*count_of(worker, entry) > 0);
 	worker_group_remove_active(index->workers, entry->flow->job_class->group);
 	fair_queue_remove_running(&index->fair_queue, entry->flow, job_entry_held_size(entry));
 	entry->has_vacated = true;
-	worker->used_slots--;
+	(*count_of(worker, entry))--;
 	worker->vacated_jobs++;
 	attempt_state_release_slot(entry);
 	if (entry->allocation) {
@@ -101,7 +106,7 @@ void job_slots_occupy(struct job_index *index, struct job_entry *entry)
 	if (entry->allocation)
 		update_held_size(entry, !find_sibling(worker, entry));
 	LIST_INSERT_HEAD(&worker->jobs, entry, worker_link);
-	worker->used_slots++;
+	(*count_of(worker, entry))++;
 	if (entry->allocation) {
 		LIST_INSERT_HEAD(&worker->allocations.list, entry->allocation, link);
 		worker_entry_refresh_room(worker);

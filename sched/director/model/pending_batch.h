@@ -55,6 +55,7 @@ struct commit_action {
 	struct reply_target reply;
 	const char *warning; /* for ON_COMMIT_REPLY_OK; static, or NULL */
 	bool is_retry;       /* of `subject`, which is warned of as a submission is */
+	bool is_unfinished;  /* a repetition of the request fails, with `warning` as its error */
 	/* If not empty, the response to ON_COMMIT_REPLY_OK. The batch owns it. */
 	struct buffer body;
 };

@@ -139,9 +139,16 @@ static void unref_class(struct fair_queue *queue, struct job_class *job_class)
 
 /* --- Submitters --- */
 
+static uint32_t level_of(const struct flow_key *key)
+{
+	const uint32_t band = key->size.is_always ? 2 : key->size.preemptible ? 0 : 1;
+
+	return band * (JOB_PRIORITY_MAX + 1) + key->priority;
+}
+
 static struct submitter *find_or_add_submitter(struct fair_queue *queue, const struct flow_key *key)
 {
-	const uint32_t level = key->priority + (key->size.preemptible ? 0 : JOB_PRIORITY_MAX + 1);
+	const uint32_t level = level_of(key);
 	struct owner_entry *owner = owner_table_add(&queue->owners, key->owner);
 	struct submitter *submitter;
 
@@ -177,7 +184,9 @@ static int compare_flows(const void *a, const void *b)
 		return strcmp(x->submitter->owner->key, y->submitter->owner->key);
 	if (x->submitter != y->submitter)
 		return compare_numbers(x->submitter->level, y->submitter->level);
-	return id_cmp(x->array, y->array);
+	const int order = id_cmp(x->array, y->array);
+
+	return order ? order : job_authors_compare(&x->authors, &y->authors);
 }
 
 struct job_flow *fair_queue_ref_flow(struct fair_queue *queue, const struct flow_key *key)
@@ -186,7 +195,8 @@ struct job_flow *fair_queue_ref_flow(struct fair_queue *queue, const struct flow
 	const struct job_flow wanted = {.job_class = find_or_add_class(queue, key),
 					.submitter = find_or_add_submitter(queue, key),
 					.array = key->array,
-					.owners = &queue->owners};
+					.owners = &queue->owners,
+					.authors = key->authors};
 	struct job_flow **found = tfind(&wanted, &queue->flows, compare_flows);
 
 	if (found) {
@@ -242,7 +252,8 @@ struct flow_key job_flow_key(const struct job_flow *flow)
 				 .pinned_worker = job_class->pinned_worker,
 				 .array = flow->array,
 				 .owner = flow->submitter->owner->key,
-				 .priority = flow->submitter->level % (JOB_PRIORITY_MAX + 1)};
+				 .priority = flow->submitter->level % (JOB_PRIORITY_MAX + 1),
+				 .authors = flow->authors};
 }
 
 /* --- Lifetime --- */

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "sched/director/model/record_authors.h"
 #include "sched/director/model/worker_group.h"
 #include "sched/job/records/codec.h"
 
@@ -68,7 +69,8 @@ struct job_flow *record_ref_flow(struct job_index *index, const struct job *job,
 			       .array = job_is_array(job) ? job->id : id_none,
 			       .refusers = refusers,
 			       .owner = owner.key,
-			       .priority = job->spec.priority};
+			       .priority = job->spec.priority,
+			       .authors = record_authors(index, job)};
 
 	key.size.duration_us = job_size_duration_us(&job->spec, job->step);
 	key.size.may_crowd = may_crowd(job);

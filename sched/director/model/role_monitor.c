@@ -344,6 +344,11 @@ static void report_missing_voters(struct role_monitor *monitor, const struct sto
 		snprintf(advice, sizeof(advice),
 			 "if they are permanently lost, run `witan director confirm-loss %s`",
 			 missing->lost);
+	else if (missing->ahead[0] != '\0')
+		snprintf(advice, sizeof(advice),
+			 "%s may have newer changes than this node; see `witan status` on each "
+			 "running scheduler",
+			 missing->ahead);
 	if (snprintf(text, sizeof(text),
 		     "no director now: a majority of the voters is unreachable (needs %s); %s",
 		     missing->needed, advice) >= (int)sizeof(text))

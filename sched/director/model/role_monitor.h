@@ -13,7 +13,7 @@
  *                       v     |
  *         LOSS_UNCONFIRMED ---+          any state with a director <--`held` record--> HELD
  *
- * LOSS_UNCONFIRMED also requires that none of the missing voters runs.
+ * LOSS_UNCONFIRMED also requires that confirm-loss would be accepted (struct store_missing).
  *
  * Any state can move to FAULT (a disk failure), and from there to NO_DIRECTOR or EMPTY.
  *

@@ -73,6 +73,7 @@ static void free_entry(struct worker_entry *worker)
 	free(worker->config_mismatch);
 	forget_refused_owners(worker);
 	free(worker->refused_owners);
+	free(worker->own_jobs_only);
 	free(worker->self_test_detail);
 	free(worker->keeper_problem);
 	free(worker->shortage);
@@ -422,6 +423,7 @@ bool worker_entry_update_member(struct worker_entry *worker, enum member_state s
 	worker->gossip_boot = info->boot;
 	worker->is_worker = (info->roles & ROLE_WORKER) != 0;
 	worker->is_scheduler = (info->roles & ROLE_SCHEDULER) != 0;
+	worker->is_spare = !worker->is_scheduler && node_info_may_schedule(info);
 	worker->addr = info->addr;
 	snprintf(worker->name, sizeof(worker->name), "%s", info->name);
 	snprintf(worker->version, sizeof(worker->version), "%s", info->version);
@@ -478,6 +480,23 @@ void worker_entry_attach(struct worker_entry *worker, const struct attach_reques
 	worker_entry_end_backoff(worker);
 	worker->restarting = false;
 	worker->needs_announcement = false;
+}
+
+void worker_table_set_own_jobs_only(struct worker_table *table, struct worker_entry *worker,
+				    const struct own_jobs_only *limit)
+{
+	struct own_jobs_only *old = worker->own_jobs_only;
+	const bool is_limited = limit->cause[0] != '\0';
+
+	if (is_limited != (old != NULL) || (old && !node_user_equal(&old->user, &limit->user)))
+		table->version++;
+	free(old);
+	worker->own_jobs_only = NULL;
+	if (!is_limited)
+		return;
+	worker->own_jobs_only = must_malloc(sizeof(*limit));
+	*worker->own_jobs_only = *limit;
+	text_sanitize(worker->own_jobs_only->cause, false);
 }
 
 void worker_table_set_capacity(struct worker_table *table, struct worker_entry *worker,

@@ -106,6 +106,7 @@ struct worker_entry {
 	/* From gossip. */
 	bool is_worker;
 	bool is_scheduler;
+	bool is_spare;    /* a worker with a scheduler's certificate */
 	bool is_gpu_only; /* by GPU_ONLY_LABEL */
 	enum member_state member_state;
 	char name[NAME_MAX_LEN + 1];
@@ -126,6 +127,7 @@ struct worker_entry {
 	uint64_t logged_absence_us;
 	struct worker_reboot reboot;
 	uint32_t extension_ms;
+	bool extends_own_for_outage;
 	bool is_working_scheduler;
 	bool role_is_held;         /* this director holds its role for it */
 	struct resources capacity; /* see job_index_resize_worker */
@@ -158,12 +160,14 @@ struct worker_entry {
 	struct slot_limit *slot_limit; /* NULL unless jobs have crowded it */
 	/* The cluster-wide settings that differ, as text, or NULL. */
 	char *config_mismatch;
+	uint32_t own_lease_ms; /* from its own settings, or 0 */
 	bool attached_with_attempts;
 	uint32_t capabilities; /* EXEC_CAP_* bits */
 	bool unhealthy;
 	uint32_t finishing_slots; /* while it is unhealthy, for jobs whose workdir it has */
 	bool runs_jobs;           /* as in its attach request */
 	char *self_test_detail;   /* NULL unless the self-test found a problem */
+	struct own_jobs_only *own_jobs_only; /* NULL unless it cannot isolate the jobs of others */
 	/* The keys of the owners for whom its prolog has failed since it attached. It attaches again
 	 * when one passes. */
 	char **refused_owners;
@@ -171,6 +175,8 @@ struct worker_entry {
 	uint32_t planned_refused_owners; /* their count when the planner last looked */
 	uint64_t last_contact_us;
 	uint64_t lease_start_us; /* latest time at which a lease could have started */
+	/* For jobs with a lease of their own: the last grant or this director's start, and the last assignment of one. */
+	uint64_t granted_us, leased_assignment_us;
 	struct last_grant last_grant;
 	/* Latest expiry of a restart grace lease, or 0. */
 	uint64_t grace_until_us;
@@ -199,6 +205,7 @@ struct worker_entry {
 	/* Assigned jobs, maintained by the job index. */
 	LIST_HEAD(, job_entry) jobs;
 	uint32_t used_slots;
+	uint32_t always_count; /* jobs with `always`, which use no slot */
 	uint32_t vacated_jobs; /* those that use no slot any more; see job_index_vacate() */
 	/* How many of used_slots still wait for a real slot
 	 * (sched/director/control/workers/preassign.c). */
@@ -366,7 +373,7 @@ static inline void worker_entry_refresh_room(struct worker_entry *worker)
 
 static inline uint32_t worker_entry_job_count(const struct worker_entry *worker)
 {
-	return worker->used_slots + worker->vacated_jobs;
+	return worker->used_slots + worker->always_count + worker->vacated_jobs;
 }
 
 void worker_entry_move_session(struct worker_entry *worker, enum worker_session next);
@@ -428,6 +435,9 @@ void worker_entry_start_backoff(struct worker_entry *worker, const char *shortag
 void worker_entry_end_backoff(struct worker_entry *worker);
 /* The worker has given back a job of this owner because its prolog fails. */
 void worker_entry_add_refused_owner(struct worker_entry *worker, const char *key);
+/* Record what its attach request says about that. */
+void worker_table_set_own_jobs_only(struct worker_table *table, struct worker_entry *worker,
+				    const struct own_jobs_only *limit);
 bool worker_entry_refuses_owner(const struct worker_entry *worker, const char *key);
 /* The name, or the id if the name is unknown. Returns `out`. */
 const char *worker_entry_name(const struct worker_entry *worker, char out[NAME_MAX_LEN + 1]);

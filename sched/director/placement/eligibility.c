@@ -4,6 +4,7 @@
 #include <sys/param.h>
 
 #include "sched/director/placement/avoidance.h"
+#include "sched/director/placement/isolation_fit.h"
 #include "sched/director/placement/placement.h"
 #include "sched/director/placement/worker_set.h"
 
@@ -40,6 +41,15 @@ static void filter_members(struct eligible_workers *eligible, const struct worke
 	}
 }
 
+static void add_node_user(struct worker_selector *selector, const struct node_user *user)
+{
+	if (selector->lacks_isolation)
+		node_user_intersect(&selector->common_user, user);
+	else
+		selector->common_user = *user;
+	selector->lacks_isolation = true;
+}
+
 static void refresh_selector(const struct worker_table *table, struct worker_selector *selector)
 {
 	const struct placement_requirements req = {.group = selector->group,
@@ -51,7 +61,7 @@ static void refresh_selector(const struct worker_table *table, struct worker_sel
 	filter_members(&selector->eligible, table, &req);
 	selector->largest = NULL;
 	selector->least_cpu_percent = selector->least_memory = INT64_MAX;
-	selector->has_failed_prolog = false;
+	selector->has_failed_prolog = selector->lacks_isolation = false;
 	WORKER_SET_FOREACH(i, selector->eligible.bits, selector->eligible.bits, table->count)
 	{
 		const struct worker_entry *worker = table->entries[i];
@@ -60,6 +70,8 @@ static void refresh_selector(const struct worker_table *table, struct worker_sel
 		selector->least_cpu_percent = MIN(selector->least_cpu_percent, all.cpu_percent);
 		selector->least_memory = MIN(selector->least_memory, all.memory);
 		selector->has_failed_prolog |= worker->refused_owner_count > 0;
+		if (worker->own_jobs_only)
+			add_node_user(selector, &worker->own_jobs_only->user);
 		if (worker_entry_has_capacity(worker) &&
 		    (!selector->largest ||
 		     worker->capacity.memory > selector->largest->capacity.memory))
@@ -85,6 +97,9 @@ static bool needs_own(const struct fair_queue *queue, const struct job_flow *flo
 	if (job_class->size.is_packing_job || flow->lacks_output_records ||
 	    (flow->needs_output_room && queue->workers->full_quotas.count > 0))
 		return true;
+	if (job_class->selector->lacks_isolation &&
+	    !isolation_fit_is_own(queue->workers, flow, &job_class->selector->common_user))
+		return true;
 	if (job_class->size.exclusive &&
 	    owner_has_size_limits(flow->owners, flow->submitter->owner))
 		return true;
@@ -99,7 +114,7 @@ static void refresh_pinned(const struct worker_table *table, const struct job_fl
 		worker_table_find(table, flow->job_class->pinned_worker);
 
 	clear(&flow->own->eligible, table);
-	if (!worker)
+	if (!worker || isolation_fit_fails(table, worker, flow))
 		return;
 	add(&flow->own->eligible, table, worker);
 	flow->own->need = fit_need_on(worker, &flow->job_class->size);

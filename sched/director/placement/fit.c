@@ -30,7 +30,7 @@ static enum fit check_free(const struct worker_entry *worker, const struct job_n
 {
 	if (worker->allocations.exclusive)
 		return FIT_EXCLUSIVE;
-	if (need->alone && worker->used_slots > 0)
+	if (need->alone && worker->used_slots + worker->always_count > 0)
 		return FIT_NOT_IDLE;
 	if (need->size.nodes && worker->used_slots + need->size.tasks_per_node > worker->slots)
 		return FIT_NO_ROOM;

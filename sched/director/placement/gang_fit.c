@@ -29,7 +29,7 @@ const char *gang_pending_reason(const struct worker_table *table,
 {
 	const struct job_size *size = &req->need.size;
 	uint32_t matching = 0, avoided = 0, gpu_only = 0, suitable = 0, with_room = 0;
-	uint32_t out_of_service = 0, in_window = 0, failed_prologs = 0;
+	uint32_t out_of_service = 0, in_window = 0, failed_prologs = 0, not_isolating = 0;
 	char note[40] = "", each[32] = "";
 
 	worker_group_refresh(table, req->group);
@@ -42,6 +42,7 @@ const char *gang_pending_reason(const struct worker_table *table,
 		avoided += reject == PLACEMENT_AVOIDED;
 		failed_prologs +=
 			reject == PLACEMENT_AVOIDED && avoidance_prolog_fails(req->flow, worker);
+		not_isolating += reject == PLACEMENT_CANNOT_ISOLATE;
 		gpu_only += reject == PLACEMENT_GPU_ONLY;
 		out_of_service += reject == PLACEMENT_OK && worker_entry_is_listed(worker) &&
 				  !worker_entry_is_schedulable(table, worker);
@@ -66,6 +67,8 @@ const char *gang_pending_reason(const struct worker_table *table,
 		snprintf(note, sizeof(note), "; avoids %u after failures", avoided);
 	if (failed_prologs > 0)
 		snprintf(note, sizeof(note), "; its prolog fails on %u", failed_prologs);
+	if (not_isolating > 0 && suitable < size->nodes)
+		snprintf(note, sizeof(note), "; unable to isolate it: %u", not_isolating);
 	if (matching == 0 || with_room >= size->nodes || job_flow_full_group(table, req->flow))
 		return placement_pending_reason(table, req, out);
 	if (tasks_on_worker(size) > 1)

@@ -4,8 +4,10 @@
 #include <sys/param.h>
 
 #include "sched/director/model/constraint.h"
+#include "sched/director/model/window_table.h"
 #include "sched/director/placement/admin_exec.h"
 #include "sched/director/placement/choice.h"
+#include "sched/director/placement/isolation_fit.h"
 #include "sched/director/placement/result_room.h"
 #include "sched/director/placement/window_fit.h"
 #include "sched/director/placement/worker_set.h"
@@ -45,12 +47,27 @@ enum placement_reject placement_check_attributes(const struct worker_table *tabl
 		return PLACEMENT_MISSING_CAPABILITY;
 	if (!fit_is_possible(worker, &req->need.size))
 		return PLACEMENT_TOO_SMALL;
+	if (worker->own_jobs_only && isolation_fit_fails(table, worker, req->flow))
+		return PLACEMENT_CANNOT_ISOLATE;
 	if (req->need.alone && fit_exceeds_limit(worker, req->flow, false))
 		return PLACEMENT_OVER_LIMIT;
 	if (result_room_check(table, worker, req->flow) != SHORTAGE_NONE)
 		return PLACEMENT_NO_RESULT_ROOM;
 	return avoidance_reason(req->flow, req->avoidance, worker) ? PLACEMENT_AVOIDED
 								   : PLACEMENT_OK;
+}
+
+/* A job with `always` moves when a window begins, and is not delayed by the reservations of others. */
+static enum placement_reject check_without_slot(const struct worker_table *table,
+						const struct worker_entry *worker,
+						const struct placement_requirements *req)
+{
+	if (table->windows && window_table_covers(table->windows, worker))
+		return PLACEMENT_IN_WINDOW;
+	if (worker->slots == 0 || !worker_entry_is_schedulable(table, worker) ||
+	    worker->always_count >= WORKER_ALWAYS_JOBS_MAX)
+		return PLACEMENT_WORKER_UNAVAILABLE;
+	return fit_check(worker, &req->need, NULL) == FIT_OK ? PLACEMENT_OK : PLACEMENT_NO_ROOM;
 }
 
 enum placement_reject placement_check(const struct worker_table *table,
@@ -62,6 +79,8 @@ enum placement_reject placement_check(const struct worker_table *table,
 	const enum placement_reject reject = placement_check_attributes(table, worker, req);
 	if (reject != PLACEMENT_OK)
 		return reject;
+	if (req->need.size.is_always)
+		return check_without_slot(table, worker, req);
 	if (window_find_obstacle(table, worker, req->flow))
 		return PLACEMENT_IN_WINDOW;
 	if (!worker_entry_has_free_slot(table, worker) &&
@@ -86,6 +105,7 @@ struct job_need placement_find_need(const struct worker_table *table,
 				    struct placement_requirements req)
 {
 	const struct job_size size = req.need.size;
+	const struct job_flow *flow = req.flow;
 	struct job_need best = req.need;
 
 	/* A job that can have several nodes never gets less than it asks for. */
@@ -98,6 +118,7 @@ struct job_need placement_find_need(const struct worker_table *table,
 
 		req.need = fit_need_on(worker, &size);
 		if (!worker_entry_has_capacity(worker) ||
+		    isolation_fit_fails(table, worker, flow) ||
 		    !fit_is_possible(worker, &req.need.size) ||
 		    (worker->has_node_info &&
 		     placement_check_attributes(table, worker, &req) != PLACEMENT_OK))
@@ -172,12 +193,14 @@ static uint32_t count_alternatives(const struct worker_table *table,
 	return count;
 }
 
-/* As much avoidance as leaves enough eligible workers. */
+/* As much avoidance as leaves enough eligible workers. A job with `always` waits for none of them. */
 static enum avoidance find_avoidance(const struct worker_table *table,
 				     struct placement_requirements req)
 {
 	const uint32_t nodes = MAX(req.flow->job_class->size.nodes, 1);
 
+	if (req.flow->job_class->size.is_always)
+		return AVOID_NONE;
 	req.avoidance = avoidance_wanted(req.flow);
 	while (req.avoidance != AVOID_NONE && count_alternatives(table, &req, nodes) < nodes)
 		req.avoidance--;
@@ -228,9 +251,10 @@ struct selection {
 static bool read_room(void *context, const struct worker_entry *worker, struct room *left)
 {
 	const struct selection *selection = context;
+	const struct job_size *size = &selection->req->need.size;
 
 	/* The commonest reason, and the cheapest to test. */
-	if (worker->used_slots >= worker->slots && !selection->req->need.size.is_admin_exec)
+	if (worker->used_slots >= worker->slots && !size->is_admin_exec && !size->is_always)
 		return false;
 	*left = worker->allocations.free;
 	left->slots = (int64_t)worker->slots - worker->used_slots;

@@ -1,7 +1,7 @@
 /* Placement: which workers can run a job, and why the others cannot.
  *
- * Workers are filtered by group, constraints, capabilities, size, failures and availability.
- * choice.h decides among the rest.
+ * Workers are filtered by group, constraints, capabilities, size, isolation, failures and
+ * availability. choice.h decides among the rest.
  *
  * Flow control is credit-based: a worker is never sent more attempts than the slots it offered. */
 #pragma once
@@ -42,6 +42,7 @@ enum placement_reject {
 	PLACEMENT_NOT_SCHEDULER,
 	PLACEMENT_GPU_ONLY,
 	PLACEMENT_TOO_SMALL,
+	PLACEMENT_CANNOT_ISOLATE,     /* see isolation_fit.h */
 	PLACEMENT_OVER_LIMIT,         /* see fit_exceeds_limit */
 	PLACEMENT_AVOIDED,            /* see avoidance.h */
 	PLACEMENT_NO_RESULT_ROOM,     /* see result_room.h */

@@ -50,6 +50,19 @@ static void note_waiting_starts(const struct snapshot *s, const struct queue_pla
 	}
 }
 
+/* Only the task of a job that keeps room has no worker; see kept_room.h. */
+static void note_kept_room(const struct snapshot *s)
+{
+	for (uint32_t i = 0; i < s->task_count; i++) {
+		const struct job_entry *job = s->tasks[i].entry;
+		struct worker_hold *holds = s->workers[s->tasks[i].worker].entry->holds;
+
+		if (s->tasks[i].size->is_always && !job->worker)
+			holds[0] = holds[1] =
+				(struct worker_hold){job->id, job->flow->submitter->level};
+	}
+}
+
 static void note_limit_waits(const struct snapshot *s, const struct queue_plan *plan)
 {
 	const struct fair_queue *queue = &s->request.index->fair_queue;
@@ -106,6 +119,7 @@ static uint64_t run_passes(const struct snapshot *s, bool reserves_all, struct q
 	}
 	work += ordinary.work;
 	timeline_fini(&ordinary);
+	note_kept_room(s);
 	note_limit_waits(s, plan);
 	plan->is_partial |= s->lacks_flows;
 	return work;

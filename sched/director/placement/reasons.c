@@ -9,6 +9,7 @@
 #include "core/base/text.h"
 #include "sched/director/model/constraint.h"
 #include "sched/director/placement/avoidance.h"
+#include "sched/director/placement/isolation_fit.h"
 #include "sched/director/placement/placement.h"
 #include "sched/director/placement/result_room.h"
 #include "sched/director/placement/window_fit.h"
@@ -73,11 +74,12 @@ static const char *missing_feature(const struct worker_entry *worker,
 	if (missing & EXEC_CAP_SUPERVISION)
 		return "lacks witan-image";
 	/* UPGRADE_FROM(0.6.0): only its workers are below this level. */
-	if ((missing & EXEC_CAP_INPUT) && worker->schema_version < SCHEMA_STANDARD_INPUT)
+	if ((missing & (EXEC_CAP_INPUT | EXEC_CAP_OWN_LEASE)) &&
+	    worker->schema_version < SCHEMA_STANDARD_INPUT)
 		return "runs a witan version that is too old for this cluster: upgrade it";
 	if (missing & EXEC_CAP_INPUT)
 		return LACKS_INPUT;
-	return NULL;
+	return missing & EXEC_CAP_OWN_LEASE ? LACKS_OWN_LEASE : NULL;
 }
 
 const char *placement_warning(const struct placement_requirements *req,
@@ -108,6 +110,18 @@ static const char *out_of_service_name(const struct worker_table *table,
 	const enum worker_status status = worker_entry_status(table, worker);
 
 	return status == WORKER_STATUS_CONNECTED ? "disabled" : worker_status_name(status);
+}
+
+/* NULL if the worker takes the job once it has room. A job with `always` needs no slot. */
+static const char *unavailable_reason(const struct worker_table *table,
+				      const struct worker_entry *worker,
+				      const struct placement_requirements *req)
+{
+	if (!req->need.size.is_always || worker->slots == 0 ||
+	    !worker_entry_is_schedulable(table, worker))
+		return worker_entry_reject_reason(table, worker);
+	return worker->always_count >= WORKER_ALWAYS_JOBS_MAX ? "at the limit of jobs with `always`"
+							      : NULL;
 }
 
 const char *placement_reject_reason(const struct worker_table *table,
@@ -143,6 +157,9 @@ const char *placement_reject_reason(const struct worker_table *table,
 		       missing_feature(worker, req) ? missing_feature(worker, req)
 						    : "cannot enforce the job's limits");
 		break;
+	case PLACEMENT_CANNOT_ISOLATE:
+		append(&text, "%s", worker->own_jobs_only->cause);
+		break;
 	case PLACEMENT_NOT_SCHEDULER:
 		append(&text, SCHEDULERS_ONLY_REASON);
 		break;
@@ -176,7 +193,7 @@ const char *placement_reject_reason(const struct worker_table *table,
 			append(&text, "%s: %s", out_of_service_name(table, worker),
 			       worker_entry_reject_detail(worker));
 		else
-			append(&text, "%s", worker_entry_reject_reason(table, worker));
+			append(&text, "%s", unavailable_reason(table, worker, req));
 		break;
 	}
 	return out;
@@ -189,6 +206,7 @@ struct worker_counts {
 	uint32_t matching;  /* of those, meeting the constraints */
 	uint32_t capable;   /* of those, able to run the job when idle */
 	uint32_t incapable; /* lacking a capability */
+	uint32_t not_isolating;
 	/* The last worker that was rejected for each reason, or NULL. */
 	const struct worker_entry *example[PLACEMENT_WORKER_UNAVAILABLE];
 	const struct worker_entry *explained; /* one that is out of service for a known reason */
@@ -207,7 +225,7 @@ static void count_capable_worker(const struct worker_table *table,
 {
 	const struct window *window = window_find_obstacle(table, worker, req->flow);
 	const char *reason =
-		window ? "kept for maintenance" : worker_entry_reject_reason(table, worker);
+		window ? "kept for maintenance" : unavailable_reason(table, worker, req);
 	uint32_t i = 0;
 
 	if (window)
@@ -224,7 +242,7 @@ static void count_capable_worker(const struct worker_table *table,
 	counts->used += worker->used_slots - worker->preassigned;
 	counts->slots += worker->slots;
 	counts->free += reason == NULL;
-	counts->full += !window && worker_entry_is_full(table, worker);
+	counts->full += !window && !req->need.size.is_always && worker_entry_is_full(table, worker);
 	while (reason && i < counts->reason_count && strcmp(counts->reasons[i], reason) != 0)
 		i++;
 	if (!reason || i == sizeof(counts->reasons) / sizeof(*counts->reasons))
@@ -250,6 +268,7 @@ static struct worker_counts count_workers(const struct worker_table *table,
 		counts.example[reject] = worker;
 		counts.matching += reject != PLACEMENT_CONSTRAINT_FAILED;
 		counts.incapable += reject == PLACEMENT_MISSING_CAPABILITY;
+		counts.not_isolating += reject == PLACEMENT_CANNOT_ISOLATE;
 		counts.avoided += reject == PLACEMENT_AVOIDED;
 		counts.failed_prologs +=
 			reject == PLACEMENT_AVOIDED && avoidance_prolog_fails(req->flow, worker);
@@ -333,6 +352,8 @@ static void append_incapable(const struct placement_requirements *req,
 	const struct worker_entry *example = counts->example[PLACEMENT_MISSING_CAPABILITY];
 	char name[NAME_MAX_LEN + 1];
 
+	if (counts->not_isolating > 0)
+		append(text, ", %u unable to isolate it", counts->not_isolating);
 	if (!example)
 		return;
 	if (missing_feature(example, req))
@@ -372,12 +393,16 @@ static void append_unsuitable(const struct worker_table *table,
 {
 	const struct worker_entry *incapable = counts->example[PLACEMENT_MISSING_CAPABILITY];
 	const struct worker_entry *without_room = counts->example[PLACEMENT_NO_RESULT_ROOM];
+	const struct worker_entry *not_isolating = counts->example[PLACEMENT_CANNOT_ISOLATE];
 	const struct resource_set *named = req->need.size.named;
 	char name[NAME_MAX_LEN + 1];
 
 	if (without_room) {
 		append(text, "on %s: %s", worker_entry_name(without_room, name),
 		       result_shortage_text(result_room_check(table, without_room, req->flow)));
+	} else if (not_isolating) {
+		append(text, "no eligible worker can isolate it: %s",
+		       isolation_fit_advice(table, not_isolating, req->flow).s);
 	} else if (counts->example[PLACEMENT_OVER_LIMIT]) {
 		append(text, "it counts as a whole worker, and every eligible one is over its "
 			     "owner's limits: see `witan limit show`");
@@ -481,6 +506,7 @@ const char *placement_pending_reason(const struct worker_table *table,
 		append_availability(req, &counts,
 				    group == all && req->constraints.len == 0 &&
 					    !counts.example[PLACEMENT_GPU_ONLY] &&
+					    !counts.example[PLACEMENT_CANNOT_ISOLATE] &&
 					    !counts.example[PLACEMENT_TOO_SMALL] &&
 					    !counts.example[PLACEMENT_AVOIDED],
 				    &text);

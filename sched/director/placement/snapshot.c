@@ -9,7 +9,9 @@
 #include "core/base/must.h"
 #include "sched/director/model/slot_limit.h"
 #include "sched/director/placement/admin_exec.h"
+#include "sched/director/placement/always_limits.h"
 #include "sched/director/placement/choice.h"
+#include "sched/director/placement/kept_room.h"
 #include "sched/director/placement/window_fit.h"
 #include "sched/director/placement/worker_set.h"
 
@@ -109,7 +111,8 @@ static void read_workers(struct snapshot *s, const struct worker_table *table)
 		s->workers[i] = (struct plan_worker){
 			.entry = worker,
 			.state = worker->plan_state,
-			.slots = MAX(slots_of(table, worker), 1),
+			/* Each task takes a slot in a plan, so jobs with `always` bring their own. */
+			.slots = MAX(slots_of(table, worker), 1) + worker->always_count,
 			.whole = job_size_of_worker(&(struct job_size){0}, &worker->capacity)};
 		worker_set_put(s->awaited, i, worker->plan_state & WORKER_AWAITED);
 		if (worker->plan_state & WORKER_PREASSIGNS)
@@ -226,6 +229,8 @@ static void read_flow(struct snapshot *s, struct job_flow *flow, uint32_t submit
 	if (s->windows)
 		out->clearance_ms = window_clearance_ms(s->request.index->workers, flow);
 	find_limits(s, flow, out->limits);
+	for (enum limit_scope scope = 0; size->is_always && scope < SCOPE_COUNT; scope++)
+		out->limits[scope] = NO_INDEX; /* see always_limits.h */
 	if (array)
 		read_array(s, out, array);
 }
@@ -268,6 +273,11 @@ static void read_submitters(struct snapshot *s)
 		      compare_submitters);
 }
 
+static bool exceeds_always_limits(const struct snapshot *s, const struct job_flow *flow)
+{
+	return flow->job_class->size.is_always && !always_limits_allow(s->request.index, flow);
+}
+
 static void read_flows_of(struct snapshot *s, uint32_t index, int64_t *budget, int64_t *size_budget)
 {
 	const struct fair_queue *queue = &s->request.index->fair_queue;
@@ -281,7 +291,7 @@ static void read_flows_of(struct snapshot *s, uint32_t index, int64_t *budget, i
 			s->lacks_flows = true;
 		else if (eligibility_is_unplaceable(queue, flow, s->awaited, size_budget))
 			job_flow_mark_unplaceable(flow);
-		else if (eligibility.workers->bits)
+		else if (eligibility.workers->bits && !exceeds_always_limits(s, flow))
 			read_flow(s, flow, index, &eligibility);
 	}
 }
@@ -344,18 +354,23 @@ static void read_task(struct snapshot *s, struct job_entry *entry, uint32_t work
 	GROW(s->tasks, s->task_capacity, s->task_count + 1, 16);
 	struct plan_task *task = &s->tasks[s->task_count++];
 
-	*task = (struct plan_task){.entry = entry,
-				   .size = size,
-				   .held = job_entry_held_size(entry),
-				   .worker = worker,
-				   .slots = 1,
-				   .owner = entry->flow->submitter->owner->table_index,
-				   .start_ms = MIN((int64_t)(start_us / 1000), s->now_ms),
-				   .duration_ms = duration_of(s, entry->flow),
-				   .alone = job_size_runs_alone(size, &entry->worker->capacity),
-				   .is_estimated = size->duration_us == 0,
-				   /* Only an operator can decide about a stale job. */
-				   .is_preemptible = size->preemptible && !entry->stale};
+	*task = (struct plan_task){
+		.entry = entry,
+		.size = size,
+		.held = job_entry_held_size(entry),
+		.worker = worker,
+		.slots = 1,
+		.owner = entry->flow->submitter->owner->table_index,
+		.start_ms = MIN((int64_t)(start_us / 1000), s->now_ms),
+		.duration_ms = duration_of(s, entry->flow),
+		.alone = job_size_runs_alone(size, &s->workers[worker].entry->capacity),
+		.is_estimated = size->duration_us == 0,
+		/* Only an operator can decide about a stale job. */
+		.is_preemptible = size->preemptible && !entry->stale};
+	if (size->is_always) { /* whenever it ends, it takes its room again */
+		task->duration_ms = NEVER_MS;
+		task->is_estimated = false;
+	}
 	extend_unestimated(s, task);
 	find_limits(s, entry->flow, task->limits);
 	task->limits[SCOPE_ARRAY] = find_array_limit(s, entry);
@@ -365,14 +380,30 @@ static void read_task(struct snapshot *s, struct job_entry *entry, uint32_t work
 	s->has_preemptible_tasks |= task->is_preemptible;
 }
 
+/* A job that keeps room is planned as if it ran there. */
+static void read_kept_room(struct snapshot *s, const struct kept_room *room)
+{
+	s->workers[room->worker].slots++;
+	read_task(s, room->job, room->worker);
+	for (enum limit_scope scope = 0; room->is_second && scope < SCOPE_COUNT; scope++)
+		s->tasks[s->task_count - 1].limits[scope] = NO_INDEX;
+}
+
+/* Preemption needs each worker's tasks together. */
 static void read_tasks(struct snapshot *s)
 {
+	struct kept_room *kept;
+	const uint32_t kept_count = kept_room_list(&s->request, &kept);
 	struct job_entry *entry;
 
-	for (uint32_t i = 0; i < s->worker_count; i++)
+	for (uint32_t i = 0, k = 0; i < s->worker_count; i++) {
 		LIST_FOREACH (entry, &s->workers[i].entry->jobs, worker_link)
 			if (!entry->has_vacated)
 				read_task(s, entry, i);
+		for (; k < kept_count && kept[k].worker == i; k++)
+			read_kept_room(s, &kept[k]);
+	}
+	free(kept);
 }
 
 void snapshot_take(struct snapshot *s, const struct plan_request *request)
@@ -427,6 +458,8 @@ struct plan_task snapshot_task_of(const struct snapshot *s, const struct plan_fl
 				 .is_preemptible = flow->size->preemptible};
 
 	memcpy(task.limits, flow->limits, sizeof(task.limits));
+	if (flow->size->is_always) /* it waits for no limit, but counts in each */
+		find_limits(s, flow->flow, task.limits);
 	if (node > 0)
 		task.limits[SCOPE_ARRAY] = NO_INDEX;
 	return task;

@@ -95,6 +95,7 @@ struct job_hints {
 	char affinity[NAME_MAX_LEN + 1]; /* equal keys prefer the same worker; may be empty */
 	struct id preferred;             /* a worker that has the job's data, or id_none */
 	bool may_preassign;
+	bool keeps_failing; /* on `preferred`; see kept_room.h */
 };
 
 struct plan_request {

@@ -188,6 +188,7 @@ static void job_amounts(const struct timeline *t, const struct plan_flow *flow,
 		out[DIM_SLOTS] = 1;
 }
 
+/* Returns false if the worker cannot take the job, however much room it has. */
 static bool node_amounts(const struct timeline *t, const struct plan_flow *flow, uint32_t worker,
 			 int64_t out[DIMS_MAX])
 {
@@ -196,8 +197,11 @@ static bool node_amounts(const struct timeline *t, const struct plan_flow *flow,
 				       .slots = flow->slots,
 				       .owner = t->snapshot->submitters[flow->submitter].owner,
 				       .alone = flow->alone};
+	const bool is_one_too_many =
+		flow->size->is_always &&
+		t->snapshot->workers[worker].entry->always_count >= WORKER_ALWAYS_JOBS_MAX;
 
-	return timeline_worker_amounts(t, &task, out);
+	return timeline_worker_amounts(t, &task, out) && !is_one_too_many;
 }
 
 /* A job that runs alone counts against its owner's limits as if all its workers were like this one.

@@ -2,6 +2,7 @@
 #include "sched/director/placement/trivial_plan.h"
 
 #include "sched/director/model/constraint.h"
+#include "sched/director/placement/kept_room.h"
 #include "sched/director/placement/placement.h"
 #include "sched/director/placement/worker_set.h"
 
@@ -18,10 +19,12 @@ struct search {
 	uint64_t work;
 };
 
-static bool has_windows_or_preemption(const struct fair_queue *queue)
+static bool needs_real_plan(const struct job_index *index)
 {
+	const struct fair_queue *queue = &index->fair_queue;
+
 	return queue->workers->windows || queue->preemptible_running > 0 ||
-	       queue->postponed.count > 0;
+	       queue->postponed.count > 0 || kept_room_exists(index);
 }
 
 /* NULL if several of the class's jobs wait, or an array. */
@@ -219,7 +222,7 @@ struct trivial_plan trivial_plan_find(const struct plan_request *request)
 	struct trivial_plan plan = {.kind = TRIVIAL_PLAN_UNKNOWN};
 
 	/* For a multi-node job, even a plan without starts keeps idle workers from leaving. */
-	if (has_windows_or_preemption(queue) || queue->waiting_gang_count > 0 ||
+	if (needs_real_plan(request->index) || queue->waiting_gang_count > 0 ||
 	    queue->marks_version != fair_queue_workers_version(queue))
 		return plan;
 	struct search s = {.queue = queue, .with_room = find_workers_with_room(queue->workers)};
@@ -243,7 +246,7 @@ struct trivial_plan trivial_plan_find_for_one(const struct plan_request *request
 	struct trivial_plan plan = {.kind = TRIVIAL_PLAN_UNKNOWN};
 
 	must(queue->count == 1);
-	if (job_class && !has_windows_or_preemption(queue) &&
+	if (job_class && !needs_real_plan(request->index) &&
 	    find_start(request, only_job_of(job_class), &plan.start))
 		plan.kind = TRIVIAL_PLAN_ONE_START;
 	return plan;

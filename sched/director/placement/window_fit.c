@@ -16,7 +16,8 @@ static void note_running_job(const struct plan_request *request, const struct jo
 	const int64_t age_ms =
 		(int64_t)(request->stamp_us / 1000) - (int64_t)(entry->run_start_us / 1000);
 
-	if (size->duration_us == 0 && !size->preemptible && !size->never_preempts)
+	if (size->duration_us == 0 && !size->preemptible && !size->never_preempts &&
+	    !size->is_always)
 		owner->longest_running_ms =
 			MAX(owner->longest_running_ms, MIN(age_ms, request->long_running_after_ms));
 }
@@ -49,7 +50,7 @@ int64_t window_clearance_ms(const struct worker_table *table, const struct job_f
 
 	if (job_class->size.is_admin_exec || (home && home->plan_state & WORKER_RUNS_PINNED))
 		return 0;
-	if (job_class->size.preemptible)
+	if (job_class->size.preemptible || job_class->size.is_always)
 		return 1;
 	/* The owner's estimate is for a whole job, and says nothing about a step or an `exec`. */
 	if (job_class->size.duration_us == 0 && !home && !job_class->size.never_preempts) {

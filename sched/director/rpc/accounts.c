@@ -8,6 +8,7 @@
 #include "sched/director/control/access/accounts.h"
 #include "sched/director/control/access/login_nodes.h"
 #include "sched/director/control/context.h"
+#include "sched/director/control/jobs/always_jobs.h"
 #include "sched/director/control/role/failover.h"
 #include "sched/director/control/txn.h"
 #include "sched/director/rpc/handlers.h"
@@ -19,6 +20,25 @@ static const char *check_linkable(const struct director *d)
 	if (!accounts_have_space(d))
 		return ERROR_STATE_FULL;
 	return failover_check_writable(d);
+}
+
+/* A link makes one owner of two. Returns true if it has refused. */
+static bool refuse_shared_name(struct director *d, const char *login, const struct login_user *user,
+			       const struct reply_target *reply)
+{
+	const struct owner of_account = owner_of(d->map, user->uid, "", user->account);
+	char text[RPC_ERROR_MAX];
+	struct owner of_login;
+	struct job job;
+
+	if (!owner_parse(d->map, login, &of_login) ||
+	    !always_jobs_find_shared_name(d, of_account.key, of_login.key, &job))
+		return false;
+	snprintf(text, sizeof(text),
+		 "both have a job with `always` that is named %.64s; cancel one first",
+		 job.spec.name);
+	reply_conflict(d, reply, text);
+	return true;
 }
 
 /* An empty account unlinks. */
@@ -38,6 +58,8 @@ static void change_link(struct director *d, const char *login, const struct logi
 		reply_conflict(d, reply, text);
 		return;
 	}
+	if (is_change && user->account[0] && refuse_shared_name(d, login, user, reply))
+		return;
 	access_records_begin(d);
 	if (user->account[0])
 		accounts_link(d, login, user->account, user->uid);
@@ -156,6 +178,10 @@ static void change_login_node(struct director *d, const struct login_node_reques
 		reply_not_found(d, reply, "the node is unknown or revoked: see `witan keys`");
 	} else if (node && node->is_scheduler && !has_list) {
 		reply_conflict(d, reply, "a scheduler already acts for all its users");
+	} else if (node && node->is_spare && !has_list) {
+		reply_conflict(d, reply,
+			       "a spare acts for all its users once it is called up; use a worker "
+			       "or member");
 	} else if (args->action == LOGIN_NODE_REMOVE && find_missing(args->users, old, text)) {
 		reply_not_found(d, reply, "%s", text);
 	} else if (build_list(args, old, &users) != OK ||

@@ -105,7 +105,7 @@ void rpc_handle_calendar_put(struct director *d, const struct rpc_request *reque
 			     "cannot decode the calendar entry: it is malformed or too large");
 		return;
 	}
-	bool exists = calendar_records_read(d, put.name, &old);
+	bool exists = calendar_records_read_staged(d, put.name, &old);
 	put.record.uid = request->uid;
 	memcpy(put.record.owner, reply->caller.name, sizeof(put.record.owner));
 	memcpy(put.record.account, reply->caller.account, sizeof(put.record.account));
@@ -122,7 +122,7 @@ void rpc_handle_calendar_put(struct director *d, const struct rpc_request *reque
 	struct pending_batch *batch = pending_batches_current(&d->batches);
 	reply_ok_on_commit(batch, reply);
 	calendar_records_stage(d, batch, put.name, &put.record);
-	if (!calendar_records_read_fired(d, put.name, &fired) || !exists ||
+	if (!calendar_records_read_staged_fired(d, put.name, &fired) || !exists ||
 	    !has_same_schedule(&old, &put.record)) {
 		fired.time_s = (int64_t)(d->wall_us / CALENDAR_SECOND_US);
 		fired.reason[0] = '\0';
@@ -142,7 +142,7 @@ void rpc_handle_calendar_change(struct director *d, const struct rpc_request *re
 
 	if (!DECODE_OR_REFUSE(d, request, reply, calendar_request_decode, &change))
 		return;
-	if (!calendar_records_read(d, change.name, &record)) {
+	if (!calendar_records_read_staged(d, change.name, &record)) {
 		rpc_calendar_not_found(d, change.name, reply);
 		return;
 	}
@@ -161,7 +161,7 @@ void rpc_handle_calendar_change(struct director *d, const struct rpc_request *re
 	} else if (change.paused != record.paused) {
 		record.paused = change.paused;
 		calendar_records_stage(d, batch, change.name, &record);
-		if (!change.paused && calendar_records_read_fired(d, change.name, &fired)) {
+		if (!change.paused && calendar_records_read_staged_fired(d, change.name, &fired)) {
 			/* Do not catch up on the runs missed during the pause. */
 			const int64_t now_s = (int64_t)(d->wall_us / CALENDAR_SECOND_US);
 

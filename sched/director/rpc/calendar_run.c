@@ -9,6 +9,7 @@
 #include "sched/director/control/services/calendar_records.h"
 #include "sched/director/control/services/calendar_runner.h"
 #include "sched/director/rpc/submit.h"
+#include "sched/job/spec/always_spec.h"
 #include "sched/job/spec/idempotency.h"
 
 static void submit_run(struct director *d, struct next_run *item,
@@ -33,6 +34,8 @@ static void submit_run(struct director *d, struct next_run *item,
 			 args->name, id_text(blocking_job).s);
 		origin.conflict = reason;
 	}
+	if (file.submit.spec.always)
+		origin.conflict = ERROR_ALWAYS_IN_CALENDAR;
 	memcpy(file.submit.key, args->key, sizeof(args->key));
 	origin.digest = idempotency_digest(bytes_str(args->name), reply->caller.uid);
 	rpc_submit_job(d, &file.submit, &origin);

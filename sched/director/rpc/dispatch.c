@@ -32,6 +32,7 @@ static rpc_handler *const handlers[] = {
 	[RPC_RESULTS_DELETE] = rpc_handle_results_delete,
 	[RPC_JOB_WAIT] = rpc_handle_job_wait,
 	[RPC_JOB_EVENTS] = rpc_handle_job_events,
+	[RPC_HOLDERS] = rpc_list_holders,
 	[RPC_JOB_SET] = rpc_handle_job_set,
 	[RPC_JOB_RERUN] = rpc_handle_job_rerun,
 	[RPC_JOB_RERUN_LIMITS] = rpc_handle_job_rerun,
@@ -77,6 +78,7 @@ static rpc_handler *const handlers[] = {
 
 	[RPC_SWITCH_OVER] = rpc_handle_switchover,
 	[RPC_DRILL] = rpc_handle_drill,
+	[RPC_POLICY_CHANGE] = rpc_handle_policy_change,
 	[RPC_AUDIT] = rpc_handle_audit,
 	[RPC_KEYS] = rpc_list_keys,
 	[RPC_KEYS_CHANGE] = rpc_handle_keys_change,

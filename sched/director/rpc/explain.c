@@ -20,6 +20,7 @@
 #include "sched/director/control/queue/wait_reason.h"
 #include "sched/director/control/reply.h"
 #include "sched/director/control/results/holders.h"
+#include "sched/director/control/results/inputs.h"
 #include "sched/director/control/workers/announce.h"
 #include "sched/director/model/attempt_state.h"
 #include "sched/director/placement/forecast.h"
@@ -363,6 +364,8 @@ static void describe_job(struct director *d, const struct job_entry *entry, cons
 {
 	char reason[REASON_TEXT_MAX], name[NAME_MAX_LEN + 1];
 	const struct array_state *array = job_index_as_array(&d->jobs, entry);
+	const bool awaits_start = entry->worker && entry->started_us == 0;
+	const struct id missing_input = awaits_start ? inputs_find_unreachable(d, job) : id_none;
 	const char *unreachable;
 
 	if (job->state == JOB_QUEUED && array && array->active.count > 0 &&
@@ -383,12 +386,18 @@ static void describe_job(struct director *d, const struct job_entry *entry, cons
 		snprintf(out, size, "it is %s on %s, attempt %" PRIu32 "; %s",
 			 job_state_name(job->state), worker_entry_name(entry->worker, name),
 			 job->attempt, unreachable);
-	else if (entry->worker && entry->started_us == 0 && holders_lack_input(d, job))
+	else if (awaits_start && holders_lack_input(d, job))
 		snprintf(
 			out, size,
 			"it cannot start on %s: no running scheduler has its upload or checkpoint. "
 			"Start the schedulers that are down, or submit it again",
 			worker_entry_name(entry->worker, name));
+	else if (!id_is_none(missing_input))
+		snprintf(
+			out, size,
+			"it cannot start on %s: no running node has the results of input job %.8s. "
+			"Start the nodes that are down, or remove them with --force",
+			worker_entry_name(entry->worker, name), id_text(missing_input).s);
 	else if (entry->worker)
 		snprintf(out, size, "it is %s on %s, attempt %" PRIu32 "%s",
 			 job->preempted && job->state == JOB_ABORTING ? "being preempted"
@@ -415,6 +424,11 @@ static void describe_job(struct director *d, const struct job_entry *entry, cons
 			 job->state == JOB_FAILED ? "failed" : "been aborted",
 			 job->state == JOB_FAILED ? ", " : "",
 			 job->state == JOB_FAILED ? job_shown_reason(job).s : "");
+	else if (job->state == JOB_SCHEDULED && job->spec.always)
+		snprintf(out, size,
+			 "it keeps ending, and waits before its next start (%s): see `witan logs`; "
+			 "`witan job requeue` starts it now",
+			 job->reason);
 	else if (job->state == JOB_SCHEDULED && job->end_reason == END_REASON_SHORTAGE)
 		snprintf(out, size,
 			 "it is queued again at %s, after stop %" PRIu32 " for a shortage (%s)",

@@ -36,6 +36,8 @@ rpc_handler rpc_handle_usage;
 rpc_handler rpc_handle_job_wait;
 /* RPC_JOB_EVENTS: a page of the starts and ends of jobs. */
 rpc_handler rpc_handle_job_events;
+/* RPC_HOLDERS: the jobs with `always`. */
+rpc_handler rpc_list_holders;
 /* RPC_JOB_RESULTS: where the result files of an ended job or array are. */
 rpc_handler rpc_handle_job_results;
 rpc_handler rpc_handle_results_confirm, rpc_handle_results_delete, rpc_handle_array_reader;
@@ -65,6 +67,7 @@ rpc_handler rpc_list_worker_load;
 rpc_handler rpc_list_activity;
 /* RPC_DRAINS, ordered by name. */
 rpc_handler rpc_list_drains;
+rpc_handler rpc_handle_policy_change;
 /* Maintenance windows. */
 rpc_handler rpc_list_windows;
 rpc_handler rpc_list_window_jobs;

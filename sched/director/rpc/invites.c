@@ -127,7 +127,7 @@ void rpc_handle_invite_change(struct director *d, const struct rpc_request *requ
 		create_invite(d, &args, reply);
 	else if (request->method == RPC_INVITE_REVOKE)
 		revoke_invite(d, args.id, reply);
-	else if (invites_redeem(d, args.hash, args.node, args.roles, reply))
+	else if (invites_redeem(d, &args, reply))
 		reply_ok_on_commit(access_records_batch(d), reply);
 }
 

@@ -195,6 +195,17 @@ static const char *check_gang_action(const struct job *job, enum job_action acti
 	return NULL;
 }
 
+/* Once it has ended, another job may have taken its name. */
+static const char *check_always_action(const struct job *job, enum job_action action)
+{
+	if (!job->spec.always || action == JOB_ACTION_CANCEL || action == JOB_ACTION_ARCHIVE)
+		return NULL;
+	return job_state_is_ended(job->state)
+		       ? "a job with `always` is not retried; submit it again"
+		       : "a job with `always` cannot be paused or ended that way; requeue or "
+			 "cancel it";
+}
+
 /* An empty message means that the action is already in effect. That cannot be confirmed while the
  * worker is unreachable. */
 static const char *check_action(const struct director *d, const struct job_entry *entry,
@@ -203,6 +214,8 @@ static const char *check_action(const struct director *d, const struct job_entry
 {
 	const char *reason = check_array_action(d, entry, job, action);
 
+	if (!reason)
+		reason = check_always_action(job, action);
 	if (reason)
 		return reason;
 	if (action == JOB_ACTION_RETRY && is_cancelled_element(job))
@@ -487,6 +500,15 @@ void job_actions_retry(struct director *d, struct job_entry *entry, struct job *
 	run_action(d, &view, &retry, reply);
 }
 
+/* It has no attempt to end, so only its delay is dropped. */
+static void restart_now(struct director *d, struct job_view *view, const struct reply_target *reply)
+{
+	if (view->job.state == JOB_SCHEDULED)
+		job_mark_due(&view->job);
+	view->job.failed_tries = 0;
+	commit_action(d, view->entry, &view->job, "requeue", reply);
+}
+
 static void run_requeue(struct director *d, struct job_view *view, const struct reply_target *reply)
 {
 	const struct job_entry *entry = view->entry;
@@ -494,6 +516,11 @@ static void run_requeue(struct director *d, struct job_view *view, const struct 
 	char text[REASON_TEXT_MAX];
 	const char *reason = check_requeue(d, entry, job, text);
 
+	if (job->spec.always && !job_state_is_assigned(job->state) &&
+	    !job_state_is_ended(job->state)) {
+		restart_now(d, view, reply);
+		return;
+	}
 	if (reason && !reason[0]) {
 		run_action(d, view, &(struct job_action_request){.action = JOB_ACTION_RETRY},
 			   reply);
@@ -538,7 +565,8 @@ struct listing_cell job_actions_cell(struct buffer *scratch, const struct direct
 	for (enum job_action action = 0; action < JOB_ACTION_COUNT; action++)
 		if (action != JOB_ACTION_SKIP && is_possible(d, entry, job, action))
 			cell_list_add_text(scratch, &list, bytes_str(job_action_name(action)));
-	if (!job->requeue && !check_requeue(d, entry, job, text))
+	if ((job->spec.always && job->state == JOB_SCHEDULED) ||
+	    (!job->requeue && !check_requeue(d, entry, job, text)))
 		cell_list_add_text(scratch, &list, BYTES("requeue"));
 	return list;
 }

@@ -37,6 +37,14 @@ static void choose_nodes(const struct director *d, struct result_source *source)
 		source->worker = d->config.self;
 }
 
+static void name_worker(const struct director *d, struct result_source *source)
+{
+	const struct worker_entry *worker = worker_table_find(&d->workers, source->worker);
+
+	if (worker)
+		memcpy(source->worker_name, worker->name, sizeof(source->worker_name));
+}
+
 static void add_job(const struct director *d, struct results_page *page, const struct job *job,
 		    bool confirms)
 {
@@ -58,6 +66,7 @@ static void add_job(const struct director *d, struct results_page *page, const s
 		source->has_saved = source->may_have_saved && job_spec_step_count(&job->spec) == 1;
 		source->job_has_failed = !job_succeeded(job);
 		source->job_end_reason = job->end_reason;
+		name_worker(d, source);
 	}
 }
 

@@ -1,11 +1,9 @@
 /* The getters of the columns in sched/api/job_columns.h. */
 #include "sched/director/rpc/job_rows.h"
 
-#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "core/base/grow.h"
 #include "core/base/must.h"
 #include "sched/api/job_columns.h"
 #include "sched/auth/owner.h"
@@ -22,9 +20,9 @@
 #include "sched/director/control/role/running_time.h"
 #include "sched/director/model/attempt_state.h"
 #include "sched/director/placement/forecast.h"
+#include "sched/director/rpc/array_cells.h"
 #include "sched/director/rpc/job_actions.h"
 #include "sched/director/rpc/job_attributes.h"
-#include "sched/job/arrays/columns.h"
 #include "sched/job/end_cause.h"
 #include "sched/job/failure_text.h"
 #include "sched/job/parallel_steps.h"
@@ -32,13 +30,6 @@
 
 /* Bytes of the command that stand in for a name, in a listing without JSON columns. */
 #define COMMAND_SHORT 24u
-
-/* The failed elements that still have a record, in ascending order. */
-struct failed_indexes {
-	uint32_t *items;
-	uint32_t count, capacity;
-	bool has_more; /* others have been pruned, or are about to be */
-};
 
 struct job_row {
 	const struct director *d;
@@ -284,135 +275,6 @@ static uint64_t start_time_us(const struct director *d, const struct job_entry *
 	return first_us;
 }
 
-/* --- Arrays --- */
-
-/* An element's `ID.INDEX`, or an array's progress. In the detail, its range comes first. */
-static struct listing_cell array_text(struct buffer *scratch, const struct job_row *row)
-{
-	const struct job *job = row->job;
-	char progress[REASON_TEXT_MAX];
-
-	if (job_is_element(job))
-		return cell_format(scratch, "%s.%u", id_text(job->array_id).s, job->array_index);
-	if (!job_is_array(job))
-		return cell_nil();
-	const char *text = arrays_progress_text(row->d, row->entry, job, progress);
-
-	return row->listing->view->is_detail ? cell_format(scratch, "%s: %.100s",
-							   job_array_text(&job->spec.array).s, text)
-					     : cell_text(scratch, text);
-}
-
-static struct listing_cell array_indexes(struct buffer *scratch, const struct job_array *array)
-{
-	if (array->step == 0 || job_array_format(array, scratch) != OK)
-		return cell_nil();
-	return cell_text(scratch, "");
-}
-
-static struct listing_cell array_number(const struct job *job, uint32_t value)
-{
-	return cell_if(job_is_array(job), cell_number(value));
-}
-
-/* `name=value` for each column of an element. */
-static struct listing_cell values_cell(struct buffer *scratch, const struct job_spec *spec,
-				       bool as_list)
-{
-	AUTO_BUFFER pair = BUFFER_INIT(FRAME_MAX);
-	struct listing_cell cell = cell_list();
-	struct columns columns;
-
-	columns_of_element(spec, &columns);
-	for (uint32_t i = 0; i < columns.count; i++) {
-		buffer_clear(&pair);
-		cell_bytes(&pair, columns.names[i]);
-		cell_append(&pair, "=", columns.values[i]);
-		if (as_list)
-			cell_list_add_text(scratch, &cell, buffer_bytes(&pair));
-		else
-			cell = cell_append(scratch, " ", buffer_bytes(&pair));
-	}
-	return cell_if(columns.count > 0, cell);
-}
-
-static int compare_u32(const void *a, const void *b)
-{
-	uint32_t x = *(const uint32_t *)a, y = *(const uint32_t *)b;
-
-	return (x > y) - (x < y);
-}
-
-static void add_failed(struct failed_indexes *failed, const struct array_state *array,
-		       enum element_outcome outcome, bool with_cancelled)
-{
-	const struct job_entry *element = job_list_first(&array->ended[outcome]);
-	uint32_t index;
-
-	for (; element && failed->count < FAILED_INDEXES_MAX; element = job_list_next(element)) {
-		if ((element->state == JOB_CANCELLED && !with_cancelled) ||
-		    !job_array_element_index(array->job, &array->range, element->id, &index))
-			continue;
-		GROW(failed->items, failed->capacity, failed->count + 1, 64);
-		failed->items[failed->count++] = index;
-	}
-	failed->has_more = failed->has_more || element;
-}
-
-static struct failed_indexes find_failed(const struct director *d, const struct job_entry *entry,
-					 bool with_cancelled)
-{
-	const struct array_state *array = job_index_as_array(&d->jobs, entry);
-	struct failed_indexes failed = {0};
-
-	if (!array)
-		return failed;
-	failed.has_more = array->progress.failed > 0 || array->progress.rest_cancelled;
-	add_failed(&failed, array, ELEMENT_FAILED, with_cancelled);
-	if (with_cancelled)
-		add_failed(&failed, array, ELEMENT_UNSTARTED, true);
-	if (failed.count > 1)
-		qsort(failed.items, failed.count, sizeof(*failed.items), compare_u32);
-	return failed;
-}
-
-static struct listing_cell failed_list(struct buffer *scratch, const struct failed_indexes *failed)
-{
-	struct listing_cell list = cell_list();
-
-	for (uint32_t i = 0; i < failed->count; i++)
-		cell_list_add_number(scratch, &list, failed->items[i]);
-	return list;
-}
-
-static struct listing_cell errored_list(struct buffer *scratch, const struct job_row *row)
-{
-	if (!job_is_array(row->job))
-		return cell_nil();
-	const struct failed_indexes errored = find_failed(row->d, row->entry, false);
-	const struct listing_cell list = failed_list(scratch, &errored);
-
-	free(errored.items);
-	return list;
-}
-
-/* For example `3, 17-19`. */
-static struct listing_cell failed_text(struct buffer *scratch, const struct failed_indexes *failed,
-				       uint32_t step)
-{
-	const uint32_t *indexes = failed->items;
-
-	for (uint32_t i = 0, last; i < failed->count; i = last + 1) {
-		last = i;
-		while (last + 1 < failed->count && indexes[last + 1] == indexes[last] + step)
-			last++;
-		cell_format(scratch, "%s%" PRIu32, i ? ", " : "", indexes[i]);
-		if (last > i)
-			cell_format(scratch, "-%" PRIu32, indexes[last]);
-	}
-	return failed->has_more ? cell_append(scratch, ", ", BYTES("…")) : cell_text(scratch, "");
-}
-
 /* --- Resources and files --- */
 
 /* Parallel steps have devices of their own, and a waiting job has none. */
@@ -450,31 +312,6 @@ static struct listing_cell limits_text(struct buffer *scratch, const struct job 
 					   device_list_text(set.items[i].devices).s);
 	}
 	return text;
-}
-
-static struct listing_cell array_next_index(const struct director *d,
-					    const struct array_state *array)
-{
-	if (!array)
-		return cell_nil();
-	return cell_number(array->pending_writes ? arrays_first_uncommitted(d, array)
-						 : array->next_index);
-}
-
-/* The elements that have run and ended, but are not where a client expects the started ones: below the
- * next index or, once all have records, before as many as are waiting. */
-static struct listing_cell array_out_of_turn(const struct job_row *row)
-{
-	const struct array_state *array = job_index_as_array(&row->d->jobs, row->entry);
-
-	if (!array)
-		return cell_nil();
-	const uint32_t started = row->counts.total - row->counts.waiting - row->counts.unreached;
-	uint32_t first = (uint32_t)array_next_index(row->d, array).number;
-
-	if (first > array->range.last && !job_array_at(&array->range, started, &first))
-		return cell_number(0);
-	return cell_number(arrays_count_ended_from(row->d, array, first));
 }
 
 /* --- Jobs --- */
@@ -559,43 +396,44 @@ static struct listing_cell job_cell(struct buffer *scratch, const void *context,
 	case JOB_COLUMN_ENDED:
 		return cell_time(job_ended_us(job));
 	case JOB_COLUMN_ARRAY:
-		return array_text(scratch, row);
+		return array_cells_text(scratch, row->d, row->entry, job,
+					row->listing->view->is_detail);
 	case JOB_COLUMN_ARRAY_ID:
 		return cell_id(scratch, job->array_id);
 	case JOB_COLUMN_ARRAY_INDEX:
 		return cell_if(job_is_element(job), cell_number(job->array_index));
 	case JOB_COLUMN_ARRAY_FIRST:
-		return array_number(job, spec->array.first);
+		return array_cells_number(job, spec->array.first);
 	case JOB_COLUMN_ARRAY_LAST:
-		return array_number(job, spec->array.last);
+		return array_cells_number(job, spec->array.last);
 	case JOB_COLUMN_ARRAY_STEP:
-		return array_number(job, spec->array.step);
+		return array_cells_number(job, spec->array.step);
 	case JOB_COLUMN_MAX_PARALLEL:
-		return array_number(job, spec->array.max_parallel);
+		return array_cells_number(job, spec->array.max_parallel);
 	case JOB_COLUMN_ARRAY_TOTAL:
-		return array_number(job, row->counts.total);
+		return array_cells_number(job, row->counts.total);
 	case JOB_COLUMN_ARRAY_WAITING:
-		return array_number(job, row->counts.waiting + row->counts.unreached);
+		return array_cells_number(job, row->counts.waiting + row->counts.unreached);
 	case JOB_COLUMN_ARRAY_REMAINING:
-		return array_number(job, row->counts.waiting);
+		return array_cells_number(job, row->counts.waiting);
 	case JOB_COLUMN_ARRAY_RUNNING:
-		return array_number(job, row->counts.running);
+		return array_cells_number(job, row->counts.running);
 	case JOB_COLUMN_ARRAY_SUCCEEDED:
-		return array_number(job, row->counts.succeeded);
+		return array_cells_number(job, row->counts.succeeded);
 	case JOB_COLUMN_ARRAY_FAILED:
-		return array_number(job, array_counts_unsuccessful(row->counts));
+		return array_cells_number(job, array_counts_unsuccessful(row->counts));
 	case JOB_COLUMN_ARRAY_ERRORED:
-		return array_number(job, row->counts.failed);
+		return array_cells_number(job, row->counts.failed);
 	case JOB_COLUMN_ARRAY_CANCELLED:
-		return array_number(job, row->counts.cancelled);
+		return array_cells_number(job, row->counts.cancelled);
 	case JOB_COLUMN_LINE:
 		return job_is_element(job) && job_spec_line(spec).len > 0
 			       ? cell_bytes(scratch, job_spec_line(spec))
 			       : cell_nil();
 	case JOB_COLUMN_VALUES:
-		return values_cell(scratch, spec, true);
+		return array_cells_values(scratch, spec, true);
 	case JOB_COLUMN_VALUES_TEXT:
-		return values_cell(scratch, spec, false);
+		return array_cells_values(scratch, spec, false);
 	case JOB_COLUMN_COLUMNS:
 		return cell_if(spec->columns.len > 0, cell_strings(scratch, spec->columns));
 	case JOB_COLUMN_NUMBER:
@@ -668,7 +506,7 @@ static struct listing_cell job_cell(struct buffer *scratch, const void *context,
 	case JOB_COLUMN_PROCESS_LIMIT:
 		return cell_optional_number(spec->exec_options.limits.processes);
 	case JOB_COLUMN_ARRAY_INDEXES:
-		return array_indexes(scratch, &spec->array);
+		return array_cells_indexes(scratch, &spec->array);
 	case JOB_COLUMN_RESOURCES:
 		return job_rows_resources(scratch, named_resources(job));
 	case JOB_COLUMN_CPU_TIME_MS:
@@ -676,9 +514,9 @@ static struct listing_cell job_cell(struct buffer *scratch, const void *context,
 	case JOB_COLUMN_PEAK_MEMORY:
 		return cell_optional_number(job->usage.peak_memory);
 	case JOB_COLUMN_ERRORED_INDEXES:
-		return errored_list(scratch, row);
+		return array_cells_errored_list(scratch, row->d, row->entry, job);
 	case JOB_COLUMN_FAILED_INDEXES:
-		return failed_list(scratch, &row->failed);
+		return array_cells_failed_list(scratch, &row->failed);
 	case JOB_COLUMN_IMAGE:
 		return cell_optional_text(scratch, spec->exec_options.image.reference);
 	case JOB_COLUMN_MOUNTS:
@@ -688,10 +526,15 @@ static struct listing_cell job_cell(struct buffer *scratch, const void *context,
 					   owner_allows_job(row->d->map, job, row->caller));
 	case JOB_COLUMN_ACTIONS:
 		return job_actions_cell(scratch, row->d, row->entry, job, row->caller);
+	case JOB_COLUMN_FENCE:
+		return cell_optional_number(job->always.fence);
+	case JOB_COLUMN_RESTARTS:
+		return cell_if(spec->always, cell_number(job->always.restarts));
 	case JOB_COLUMN_ARRAY_NEXT: /* from there on, an element without a record has not started */
-		return array_next_index(row->d, job_index_as_array(&row->d->jobs, row->entry));
+		return array_cells_next_index(row->d,
+					      job_index_as_array(&row->d->jobs, row->entry));
 	case JOB_COLUMN_ARRAY_OUT_OF_TURN:
-		return array_out_of_turn(row);
+		return array_cells_out_of_turn(row->d, row->entry, &row->counts);
 	case JOB_COLUMN_GANG_NODES:
 		return cell_if(job_spec_is_gang(spec), cell_number(spec->nodes ? spec->nodes : 1));
 	case JOB_COLUMN_TASK_CPU:
@@ -710,7 +553,7 @@ static struct listing_cell job_cell(struct buffer *scratch, const void *context,
 		return cell_if(spec->timeout_ms != 0, cell_duration(0, spec->timeout_ms * 1000));
 	case JOB_COLUMN_FAILED_TEXT:
 		return cell_if(job_is_array(job),
-			       failed_text(scratch, &row->failed, spec->array.step));
+			       array_cells_failed_text(scratch, &row->failed, spec->array.step));
 	case JOB_COLUMN_CPU_TIME_TEXT:
 		return cell_if(has_usage,
 			       cell_format(scratch, "%.3fs", (double)job->usage.cpu_us / 1e6));
@@ -732,7 +575,7 @@ void job_rows_add(const struct director *d, struct listing_builder *listing,
 		row.counts = arrays_count_for_clients(d, entry, job);
 	find_wait(&row);
 	if (listing->view->is_detail)
-		row.failed = find_failed(d, entry, true);
+		row.failed = array_cells_find_failed(d, entry, true);
 	listing_add_row(listing, job_cell, &row);
 	free(row.failed.items);
 }

@@ -89,6 +89,7 @@ static struct job changed_job(const struct job *job, const struct job_set_reques
 		changed.spec.priority = args->priority;
 	if (args->timeout_ms > 0)
 		changed.spec.timeout_ms = args->timeout_ms;
+	changed.always.digest = 0; /* so that its original submission replaces it */
 	return changed;
 }
 

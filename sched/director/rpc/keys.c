@@ -80,6 +80,8 @@ static struct listing_cell keys_cell(struct buffer *scratch, const void *data, u
 	case KEYS_NODE_ROLE:
 		if (node && is_member_only(node))
 			return cell_text(scratch, "member");
+		if (node && node->is_spare)
+			return cell_text(scratch, "spare");
 		if (node)
 			return cell_text(scratch,
 					 is_scheduler(row->d, node) ? "scheduler" : "worker");

@@ -32,10 +32,12 @@ static void answer_switchover(struct director *d, const struct idempotency_recor
 	}
 }
 
-static void answer_success(struct director *d, enum rpc_method method,
-			   const struct idempotency_record *first, const struct reply_target *reply)
+static void answer_again(struct director *d, enum rpc_method method,
+			 const struct idempotency_record *first, const struct reply_target *reply)
 {
-	if (method == RPC_SWITCH_OVER)
+	if (first->is_unfinished)
+		reply_conflict(d, reply, first->warning);
+	else if (method == RPC_SWITCH_OVER)
 		answer_switchover(d, first, reply);
 	else if (method == RPC_DRILL)
 		reply_body(reply, ENCODE_BODY(d, drill_start_response_encode, &first->epoch),
@@ -60,7 +62,7 @@ bool repetitions_answer(struct director *d, const struct rpc_request *request,
 		reply_refuse(d, reply, EXIT_NO_DIRECTOR,
 			     "the same request is being committed; try again");
 	} else if (change_keys_find(d, &key, &first)) {
-		answer_success(d, request->method, &first, reply);
+		answer_again(d, request->method, &first, reply);
 	} else {
 		reply->key = key;
 		return false;

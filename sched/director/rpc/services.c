@@ -19,6 +19,7 @@
 #include "sched/director/rpc/submit.h"
 #include "sched/job/file/service.h"
 #include "sched/job/records/state_key.h"
+#include "sched/job/spec/always_spec.h"
 #include "sched/job/spec/idempotency.h"
 
 #define SERVICE_ERROR_MAX (JOB_FILE_ERROR_MAX + NAME_MAX_LEN + 64u)
@@ -64,7 +65,16 @@ static bool check_calendar_users(const struct director *d, const char *service, 
 				 "calendar entry %s cannot run the new job file%s", name, error);
 			return false;
 		}
+		const bool is_always = file.submit.spec.always;
+
 		job_file_fini(&file);
+		if (is_always) {
+			snprintf(reason, SERVICE_ERROR_MAX,
+				 "calendar entry %s cannot run a job with `always`, which never "
+				 "ends; remove the entry first",
+				 name);
+			return false;
+		}
 	}
 	return true;
 }
@@ -200,6 +210,7 @@ static struct bytes without_key(struct director *d, struct service_submit_reques
 {
 	args.key[0] = '\0';
 	args.input = (struct job_stdin){0};
+	args.allows_always = false;
 	return ENCODE_BODY(d, service_submit_request_encode, &args);
 }
 
@@ -222,6 +233,11 @@ void rpc_handle_service_submit(struct director *d, const struct rpc_request *req
 		reply_refuse_as(d, reply, EXIT_USAGE,
 				err == ERR_NOT_FOUND ? RPC_ERROR_NOT_FOUND : RPC_ERROR_OTHER,
 				reason);
+		return;
+	}
+	if (file.submit.spec.always && !args.allows_always) {
+		job_file_fini(&file);
+		reply_refuse(d, reply, EXIT_USAGE, ERROR_ALWAYS_IN_RUN);
 		return;
 	}
 	/* Key precedence: the user's, then the job file's, then the one that the client

@@ -16,7 +16,9 @@
 #include "sched/director/control/role/schema_upgrade.h"
 #include "sched/director/control/workers/launch_tickets.h"
 #include "sched/director/rpc/key_scope.h"
+#include "sched/director/rpc/submit_always.h"
 #include "sched/director/rpc/submit_inputs.h"
+#include "sched/director/rpc/submit_replacement.h"
 #include "sched/job/spec/dependency.h"
 #include "sched/job/spec/idempotency.h"
 #include "sched/old_data/slurm_dependencies.h"
@@ -26,6 +28,8 @@
 static bool resolve_dependencies(struct director *d, struct job_spec *spec, struct buffer *encoded,
 				 const struct reply_target *reply)
 {
+	if (spec->always)
+		return submit_always_find_predecessors(d, spec, encoded, reply);
 	struct dependency_reader reader = dependencies_read(spec->dependencies);
 	struct dependency_list list = {0};
 	struct job_dependency dependency;
@@ -119,8 +123,11 @@ void rpc_submit_job(struct director *d, const struct submit_request *submit,
 	const struct owner owner = owner_of_caller(d->map, &reply->caller);
 
 	/* A key could not tell streamed inputs apart, and would return the result of another. */
-	if (job_spec_is_parallel(&copy.spec) || idempotency_key_is_chosen(submit->key))
+	if (job_spec_is_parallel(&copy.spec) || copy.spec.always ||
+	    idempotency_key_is_chosen(submit->key))
 		copy.spec.input = job_stdin_without_session(&copy.spec.input);
+	if (copy.spec.always && submit_always_deduplicate(d, &copy, reply))
+		return;
 	copy.spec.is_admin_exec =
 		origin->is_packing_job || authorize_is_admin_exec(d, &copy.spec, &reply->caller);
 	limit_checks_fill_defaults(d, owner, &copy.spec);
@@ -134,6 +141,8 @@ void rpc_submit_job(struct director *d, const struct submit_request *submit,
 		reply_refuse(d, reply, EXIT_DENIED, reason);
 		return;
 	}
+	if (copy.spec.always && !submit_replacement_admit(d, &copy.spec, reply))
+		return;
 	if (!admit_uploads(d, &copy.spec.exec_options.files, origin))
 		return;
 	reason = admission_check_capacity(d, text);

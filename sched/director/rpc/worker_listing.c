@@ -119,7 +119,7 @@ struct worker_row {
 	const char *answer;
 	const struct group_member *member;
 	char rejection[PLACEMENT_REASON_MAX];
-	bool is_next, fits, is_admin_exec;
+	bool is_next, fits, cannot_isolate, is_admin_exec;
 };
 
 static uint64_t lease_left_us(const struct director *d, const struct worker_entry *worker)
@@ -231,6 +231,8 @@ static struct listing_cell worker_cell(struct buffer *scratch, const void *data,
 		return cell_bool(row->fits);
 	case CANDIDATE_TAKES_ADMIN_EXEC:
 		return cell_bool(row->is_admin_exec && admin_exec_slots(&d->workers, worker) > 0);
+	case CANDIDATE_CANNOT_ISOLATE:
+		return cell_bool(row->cannot_isolate);
 	case CANDIDATE_HAS_LEFT:
 		return cell_bool(has_left_for_good(d, worker));
 	case CANDIDATE_LOAD_TEXT:
@@ -289,17 +291,19 @@ void rpc_list_candidates(struct director *d, const struct rpc_request *request,
 	page.listing.paged = true;
 	if (!page.has_query)
 		page.row_limit = JOB_LISTING_ROWS_MAX;
-	/* Two passes over the table: the workers that fit, then the rest. */
+	/* Two passes over the table: the workers that `witan exec` selects, then the rest. */
 	for (uint32_t i = 0; i < 2 * d->workers.count && !listing_page_has_ended(&page); i++) {
 		const struct worker_entry *worker = d->workers.entries[i % d->workers.count];
 		enum placement_reject rejection =
 			placement_check(&d->workers, worker, requirements);
 		/* An avoided worker meets the requirements, and `witan exec` must reach it. */
 		bool fits = rejection == PLACEMENT_OK || rejection >= PLACEMENT_AVOIDED;
-		uint8_t key[1 + sizeof(worker->id)] = {!fits};
+		const bool cannot_isolate = rejection == PLACEMENT_CANNOT_ISOLATE;
+		const bool is_selected = fits || cannot_isolate;
+		uint8_t key[1 + sizeof(worker->id)] = {!is_selected};
 
 		memcpy(key + 1, &worker->id, sizeof(worker->id));
-		if (!worker_entry_is_listed(worker) || fits != (i < d->workers.count) ||
+		if (!worker_entry_is_listed(worker) || is_selected != (i < d->workers.count) ||
 		    !listing_page_offer(&page, bytes_of(key, sizeof(key))))
 			continue;
 		struct worker_row row = {.d = d,
@@ -310,6 +314,7 @@ void rpc_list_candidates(struct director *d, const struct rpc_request *request,
 						 &d->workers, requirements->group, worker),
 					 .is_next = worker == next,
 					 .fits = fits,
+					 .cannot_isolate = cannot_isolate,
 					 .is_admin_exec = requirements->need.size.is_admin_exec};
 
 		placement_reject_reason(&d->workers, worker, requirements, row.rejection);

@@ -409,10 +409,10 @@ static void format_loss(const struct held_results *results, bool powered_off,
 	const size_t count = held_results_count(results);
 
 	snprintf(text, RPC_ERROR_MAX,
-		 "cannot remove %.64s: it has the only copy of %zu %s. Start it and run "
-		 "`witan node leave` there, or force the removal to give them up (--force). "
+		 "cannot remove %.64s: it %s the only copy of %zu %s. Start it and run "
+		 "`witan node leave` there, or if it will not return, give them up with --force. "
 		 "%sThe jobs:",
-		 results->name, count,
+		 results->name, held_results_have_stored_files(results) ? "may have" : "has", count,
 		 held_results_have_inputs(results) ? "needed file(s)" : "job result(s)",
 		 powered_off ? "If it had running jobs, they count as lost now, and may restart "
 			       "elsewhere. "

@@ -400,11 +400,12 @@ static void clean_value(struct job_file_parser *parser, const struct key *key)
 		*value = text_unquote(uncommented);
 }
 
-/* Copy the value into parser->value, expanding parameters except in `run` and in parameter
- * declarations. */
+/* Copy the value into parser->value, expanding parameters except in `run`, in parameter declarations
+ * and in `check`, whose shell reads them from the environment, where they cannot become code. */
 static enum err expand_value(struct job_file_parser *parser, const struct key *key)
 {
-	const bool verbatim = parser->section == SECTION_PARAMETER || key->parse == parse_run;
+	const bool verbatim = parser->section == SECTION_PARAMETER || key->parse == parse_run ||
+			      key->attribute == job_attribute_named("check");
 	struct buffer *out = &parser->value;
 	char error[PARAMETER_ERROR_MAX];
 

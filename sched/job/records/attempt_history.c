@@ -18,6 +18,7 @@ const char *const attempt_cause_names[] = {
 	[ATTEMPT_LOST] = "lost",
 	[ATTEMPT_PREEMPTED] = "preempted",
 	[ATTEMPT_SHORTAGE] = "shortage",
+	[ATTEMPT_CHECK_FAILED] = "check_failed",
 	[ATTEMPT_CAUSE_COUNT] = NULL,
 };
 

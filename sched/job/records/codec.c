@@ -261,7 +261,10 @@ CODEC_TABLE(job, job,
 	    FIELDS_IF_SET(FIELD_U64(results.output_bytes),
 			  FIELD_U64(results.output_released_us),
 			  FIELD_U64(results.output_until_us),
-			  FIELD_BOOL(results.is_output_unwanted)));
+			  FIELD_BOOL(results.is_output_unwanted)),
+	    FIELDS_IF_SET(FIELD_U64(always.digest),
+			  FIELD_U64(always.fence),
+			  FIELD_U32(always.restarts)));
 
 static enum err decode_job(struct bytes record, bool trusts_lists, struct job *out)
 {

@@ -19,7 +19,8 @@ struct result_source {
 	bool has_saved, may_have_saved;
 	/* Of the whole job or element, which can fail although every attempt has succeeded. */
 	bool job_has_failed;
-	uint32_t job_end_reason; /* enum end_reason */
+	uint32_t job_end_reason;            /* enum end_reason */
+	char worker_name[NAME_MAX_LEN + 1]; /* only for clients; empty if it is unknown */
 };
 
 /* Returns their number, which is at most one for each step: copies are recorded by step.

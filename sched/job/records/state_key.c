@@ -44,6 +44,8 @@ static const char *const prefixes[] = {
 	[STATE_WINDOW] = "window/",
 	[STATE_SERVED] = "served",
 	[STATE_RUNNING_TIME] = "running",
+	[STATE_POLICY] = "policy",
+	[STATE_FENCE] = "fence",
 };
 
 static struct state_key make_key(enum state_kind kind, struct bytes name)

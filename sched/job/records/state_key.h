@@ -31,6 +31,8 @@
  *     numbers         sched/job/records/job_number.h
  *     grace, served   sched/job/records/grace_record.h
  *     running         sched/job/records/running_time_record.h
+ *     policy          sched/api/policy.h
+ *     fence           sched/job/records/fence_record.h
  *     level           sched/state/schema_version.h
  *
  * An ID is 16 raw bytes. */
@@ -87,6 +89,8 @@ enum state_kind {
 	STATE_WINDOW,
 	STATE_SERVED,
 	STATE_RUNNING_TIME,
+	STATE_POLICY,
+	STATE_FENCE,
 	STATE_KIND_COUNT,
 };
 

@@ -109,7 +109,8 @@ CODEC_CHECKED(worker_record, normalize_absence,
 	      FIELDS_IF_SET(FIELD_U32(extension_ms)),
 	      FIELDS_IF_SET(FIELD_STR(admin.reason), FIELD_BOOL(is_working_scheduler)),
 	      FIELDS_IF_SET(FIELDS_AUTHOR(admin.author)),
-	      FIELDS_IF(has_reboot, FIELD_CUSTOM(reboot, reboot)));
+	      FIELDS_IF(has_reboot, FIELD_CUSTOM(reboot, reboot)),
+	      FIELDS_IF_SET(FIELD_BOOL(extends_own_for_outage)));
 
 static enum err check_drain(const struct drain_record *drain)
 {

@@ -74,6 +74,8 @@ struct worker_record {
 	struct resources capacity;
 	/* Length of the lease extension that its keeper may have, or 0. */
 	uint32_t extension_ms;
+	/* Attempts with their own lease have it for an outage, and not only for a restart. */
+	bool extends_own_for_outage;
 	/* A scheduler that runs jobs, and so is listed while it is away. */
 	bool is_working_scheduler;
 	struct worker_reboot reboot;

@@ -162,10 +162,21 @@ const struct job_attribute job_attributes[] = {
 	 .value = "DURATION", .api = "backoff_ms",
 	 .help = "Delay before the first retry, doubled each time (default: 1s)",
 	 .api_help = "Before the first retry, then doubled (default: 1000)"},
+	{.name = "check", TEXT(check), EXTENSION(23), .since = SCHEMA_ALWAYS, .value = "COMMAND",
+	 .quoting = QUOTING_KEEP, .audience = SHOWN_TO_OWNER,
+	 .help = "Run this shell command beside the job every 2s, and end the attempt if it fails "
+		 "three times in a row"},
 	{.name = "on_lost", JOB(on_lost), CHOICE(on_lost_names), .value = "POLICY",
 	 .help = "If the worker is lost: start again elsewhere (default), give up, or wait for it "
 		 "to return",
 	 .api_help = "If the worker is lost (default: restart)"},
+	{.name = "always", JOB(always), BOOL, EXTENSION(21), .since = SCHEMA_ALWAYS,
+	 .help = "Keep the job running on one worker until it is cancelled, in place of your other "
+		 "such job of this name"},
+	{.name = "lease", JOB(lease_ms), NUMBER(MS, JOB_LEASE_MIN_MS, JOB_LEASE_MAX_MS),
+	 EXTENSION(22), .since = SCHEMA_ALWAYS, .value = "DURATION", .api = "lease_ms",
+	 .help = "End an attempt whose worker is cut off for this long, so that it can start "
+		 "elsewhere (default with always: 5s)"},
 	{.name = "not_before", JOB(not_before_us), NUMBER(WALL_US, 0, UINT64_MAX),
 	 EXTENSION(6), .flag = "at", .api = "start_at", .api_with_file = true,
 	 .help = "The earliest start"},

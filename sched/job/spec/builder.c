@@ -228,7 +228,7 @@ void job_builder_set_command(struct job_builder *builder, const struct job_step 
 	must(builder->step_count == 0);
 	if (only.command.len == 0)
 		only.command = IMAGE_COMMAND;
-	if (only.retries > 0)
+	if (only.retries > 0 || (builder->spec->always && only.backoff_ms != STEP_BACKOFF_MS))
 		job_builder_add_step(builder, &only);
 	else
 		builder->spec->command = copy_part(builder, only.command);

@@ -96,4 +96,5 @@ CODEC(idempotency_record,
       FIELD_U64(expires_us),
       FIELDS_IF_SET(FIELD_U64(epoch.generation), FIELD_U64(epoch.term)),
       FIELDS_IF_SET(FIELD_ID(subject)),
-      FIELDS_IF_SET(FIELD_STR(warning)));
+      FIELDS_IF_SET(FIELD_STR(warning)),
+      FIELDS_IF_SET(FIELD_BOOL(is_unfinished)));

@@ -38,7 +38,8 @@ struct idempotency_record {
 	/* For another change: when it was made, and the node that it concerned, if any. */
 	struct epoch epoch;
 	struct id subject;
-	char warning[192]; /* that its response had */
+	char warning[192];  /* that its response had */
+	bool is_unfinished; /* it took effect only in part, and `warning` is its error */
 };
 
 MUST_USE enum err idempotency_record_encode(const struct idempotency_record *key,

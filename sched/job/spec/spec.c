@@ -9,6 +9,7 @@
 #include "sched/job/arrays/columns.h"
 #include "sched/job/arrays/row_files.h"
 #include "sched/job/file/service.h"
+#include "sched/job/spec/always_spec.h"
 #include "sched/job/spec/attribute.h"
 #include "sched/job/spec/certified_label.h"
 #include "sched/job/spec/dependency.h"
@@ -486,8 +487,10 @@ uint32_t job_spec_required_capabilities(const struct job_spec *spec)
 
 	return exec_options_required_capabilities(&spec->exec_options) |
 	       (needs_supervision ? EXEC_CAP_SUPERVISION : 0u) |
+	       (spec->check[0] ? EXEC_CAP_SUPERVISION | EXEC_CAP_OWN_LEASE : 0u) |
 	       (spec->input.session[0] ? EXEC_CAP_SUPERVISION | EXEC_CAP_INPUT : 0u) |
-	       (spec->checkpoint[0] ? EXEC_CAP_FILES : 0u);
+	       (spec->checkpoint[0] ? EXEC_CAP_FILES : 0u) |
+	       (spec->always || spec->lease_ms > 0 ? EXEC_CAP_OWN_LEASE : 0u);
 }
 
 /* --- spec --- */
@@ -697,6 +700,11 @@ const char *job_spec_validate(const struct job_spec *spec)
 		problem = check_columns(spec);
 	if (!problem)
 		problem = row_files_check(spec);
+	if (!problem) {
+		const struct job_step first = job_spec_step(spec, 0);
+
+		problem = always_check_spec(spec, count, &first);
+	}
 	if (problem)
 		return problem;
 	for (uint32_t i = 0; i < count; i++) {
@@ -740,6 +748,8 @@ const char *job_spec_validate(const struct job_spec *spec)
 		return "a job on a terminal runs once, and reads the terminal: it cannot have "
 		       "steps, "
 		       "retries, an array or --stdin";
+	if (spec->terminal[0] && spec->check[0])
+		return "a job on a terminal cannot have a `check`";
 	if (job_stdin_is_set(&spec->input) &&
 	    (spec->terminal[0] || spec->exec_options.files.input.size > 0))
 		return "a job has only one standard input";

@@ -85,8 +85,11 @@ struct job_spec {
 	/* See sched/job/checkpoint.h. */
 	char checkpoint[CHECKPOINT_PATH_MAX + 1];
 	char calendar[NAME_MAX_LEN + 1]; /* the entry that this job is a run of */
+	char check[JOB_CHECK_MAX + 1];   /* see sched/proto/exec/check_rule.h */
 	char mail_type[MAIL_TYPE_MAX + 1];
 	char mail_user[MAIL_USER_MAX + 1]; /* shown only to the owner and admins */
+	bool always;                       /* see sched/job/always.h */
+	uint32_t lease_ms; /* see sched/proto/messages/own_lease.h; 0 for the worker's */
 };
 
 /* Append job_spec_field_count() elements to an array that the caller has started. */

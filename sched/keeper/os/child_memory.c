@@ -72,11 +72,11 @@ uint64_t child_end_sampling(struct children *c, struct child *child, uint64_t no
 
 const char *children_refuse_session(struct children *c, const struct spawn_request *spawn)
 {
-	const struct child *job = LIST_FIRST(&c->running);
+	const struct child *job = children_find_token(c, spawn->token);
 	uint64_t memory = 0;
 
-	while (job != NULL && job->token != spawn->token)
-		job = LIST_NEXT(job, link);
+	if (job != NULL && job->sandbox != NULL && job->sandbox->is_retired)
+		return "its sandbox takes no more processes";
 	if (job != NULL && spawn->memory != 0) {
 		(void)usage_sampler_refresh(c->sampler, WALK_FOR_SHARED, SESSION_WAIT_US);
 		memory = usage_sampler_memory(c->sampler, job->probe);

@@ -5,10 +5,12 @@
 
 #include "sched/keeper/os/children_internal.h"
 #include "sched/keeper/os/spawn_pool.h"
+#include "sched/os/adopters.h"
 
 static bool is_orphan(struct children *c, const struct procfs_process *process)
 {
-	return process->parent == getpid() && !janitor_has_child(&c->janitor, process->pid) &&
+	return procfs_is_adopted(process, getpid()) &&
+	       !janitor_has_child(&c->janitor, process->pid) &&
 	       !children_is_survey(c, process->pid) && children_find(c, process->pid) == NULL;
 }
 
@@ -69,6 +71,23 @@ bool has_child_processes(int options)
 	siginfo_t info;
 
 	return waitid(P_ALL, 0, &info, WEXITED | WNOHANG | WNOWAIT | options) == 0;
+}
+
+bool children_have_processes(const struct children *c)
+{
+	struct procfs_snapshot processes;
+
+	if (!adopters_exist())
+		return has_child_processes(0);
+	if (!LIST_EMPTY(&c->running) || !LIST_EMPTY(&c->joining))
+		return true;
+	procfs_snapshot_init_adopted(&processes);
+	bool any = false;
+
+	for (uint32_t i = 0; i < processes.count; i++)
+		any = any || procfs_is_adopted(&processes.items[i], getpid());
+	procfs_snapshot_fini(&processes);
+	return any;
 }
 
 /* Set `has_orphans` of every child. Once its leader has exited, all its other processes are orphans

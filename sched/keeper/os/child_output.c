@@ -1,4 +1,5 @@
-/* Notices when a job writes output, and when its supervisor reports the command's end. */
+/* Notices when a job writes output, and when its supervisor reports the command's end or a failed
+ * check. */
 #include <string.h>
 #include <sys/inotify.h>
 #include <unistd.h>
@@ -32,7 +33,11 @@ static bool has_command_ended(const struct child *child)
 
 void child_check_command_end(struct children *c, struct child *child)
 {
-	if (child->command_end != COMMAND_END_AWAITED || !has_command_ended(child))
+	if (child->command_end != COMMAND_END_AWAITED)
+		return;
+	const enum command_progress progress = child_read_status(child).progress;
+
+	if (progress != COMMAND_ENDED && progress != COMMAND_UNHEALTHY)
 		return;
 	child->command_end = COMMAND_END_FOUND;
 	LIST_INSERT_HEAD(&c->command_ends, child, command_end_link);
@@ -120,6 +125,9 @@ bool children_next_output(struct children *c, uint64_t now_us, struct event *out
 			continue;
 		}
 		child_schedule_output_limit(c, child);
+		/* Without a watch, only the supervisor's message shows that a check has failed. */
+		if (child->supervisor_status.page != NULL && child->supervisor_status.wd <= 0)
+			child_check_command_end(c, child);
 		out->kind = EVENT_CHILD_OUTPUT;
 		out->exited.pid = child->tree.leader;
 		out->exited.out_size = child->output.index.last.size[STREAM_OUT];

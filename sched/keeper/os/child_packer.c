@@ -24,7 +24,7 @@ void child_prepare_packer(struct child *child, const struct spawn_request *spawn
 
 	packer.only_packs = true;
 	packer.start_deadline_us = UINT64_MAX;
-	packer.memory = packer.tmpdir_key = 0;
+	packer.memory = 0;
 	packer.cpu_percent = packer.processes = 0;
 	packer.is_early = packer.yields_memory = false;
 	packer.secrets = (struct bytes){0};

@@ -275,20 +275,44 @@ static uint64_t check_for_kills(struct children *c, struct child *child)
 	return new_kills;
 }
 
-/* The kernel kills one process. A job whose score we have raised must not go on without that one, or a
- * pipeline would succeed with part of its data. The victim is the largest process of such a job. Where
- * jobs share a cgroup and those processes do not account for the kills, all such jobs are stopped. */
+/* Whether the slots' cgroups may have counted a kill since the last call. This spares reading them all. */
+static bool slots_may_have_kills(struct memory_watch *watch, uint64_t now_us)
+{
+	if (!watch->slots_have_controller)
+		return false;
+	const uint64_t earlier = watch->machine_kills;
+
+	watch->machine_kills = memory_count_oom_kills();
+	if (watch->machine_kills != earlier)
+		watch->machine_kill_us = now_us;
+	return watch->machine_kills != earlier;
+}
+
+/* Its cgroup is its own, and has no limit at which the kernel would end the job itself. */
+static bool counts_every_kill(const struct children *c, const struct child *child)
+{
+	return c->memory.slots_have_controller && child->memory_limit == 0 && !child->is_packer;
+}
+
+/* The kernel kills one process. A job must not go on without that one, or a pipeline would succeed with
+ * part of its data. A job's own cgroup shows such a kill.
+ *
+ * Where jobs share a cgroup, only those whose scores we have raised are known to be at risk. The victim is
+ * the largest process of such a job. If those processes do not account for the kills, all such jobs are stopped. */
 static void stop_kernel_victims(struct children *c, uint64_t now_us)
 {
+	const bool checks_all = slots_may_have_kills(&c->memory, now_us);
 	uint64_t kills = 0, victim_count = 0;
 	struct child *child;
 
-	if (!c->memory.has_raised_scores)
+	if (!c->memory.has_raised_scores && !checks_all)
 		return;
 	LIST_FOREACH (child, &c->running, link) {
+		const bool is_at_risk = child_has_raised_score(child) ||
+					(checks_all && counts_every_kill(c, child));
+
 		child->oom_preference.has_new_kill = child->oom_preference.has_lost_largest = false;
-		if (!child_has_raised_score(child) || child->was_killed ||
-		    child->is_short_of_memory)
+		if (!is_at_risk || child->was_killed || child->is_short_of_memory)
 			continue;
 		kills = max_u64(kills, check_for_kills(c, child));
 		victim_count += child->oom_preference.has_lost_largest;
@@ -311,10 +335,14 @@ static void prefer_job(struct children *c, struct child *child, uint64_t now_us)
 
 	if (child->runs_once && !c->memory.slots_have_controller)
 		return;
-	if (!child_has_raised_score(child))
-		preference->seen_kills = read_job_kills(c, child);
-	if (preference->seen_kills == OOM_KILLS_UNKNOWN)
-		return;
+	if (!child_has_raised_score(child)) {
+		const uint64_t kills = read_job_kills(c, child);
+
+		if (kills == OOM_KILLS_UNKNOWN)
+			return;
+		if (!counts_every_kill(c, child))
+			preference->seen_kills = kills;
+	}
 	preference->until_us = now_us + PREFERENCE_US;
 	c->memory.has_raised_scores = true;
 }
@@ -541,14 +569,35 @@ static bool shows_sigkill(int status)
 				   : WEXITSTATUS(status) == 128 + SIGKILL;
 }
 
+/* A keeper that is short of memory is slow, and can take any job for a short one. */
+static bool is_too_short_for_a_kill(const struct children *c, const struct child *child,
+				    uint64_t now_us)
+{
+	return now_us < child->started_us + SHORT_JOB_US && !c->memory.is_short &&
+	       (c->memory.machine_kill_us == 0 ||
+		now_us >= c->memory.machine_kill_us + 2 * INTERVAL_MAX_US);
+}
+
+/* For a job that has succeeded. A kill at a limit that it has set for its own children does not count. */
+static bool has_lost_process(struct children *c, const struct child *child, uint64_t now_us)
+{
+	if (!c->memory.slots_have_controller || is_too_short_for_a_kill(c, child, now_us))
+		return false;
+	const uint64_t kills = read_job_kills(c, child);
+
+	return kills != OOM_KILLS_UNKNOWN && kills > 0;
+}
+
 /* Unless the job has a cgroup of its own, only the time of a kill can tell. */
 static bool was_killed_by_kernel(struct children *c, const struct child *child, int status,
 				 uint64_t now_us)
 {
 	struct kill_counter *counter = kill_counter_of(&c->memory, child);
 
-	if (status == 0 || child->was_killed)
+	if (child->was_killed)
 		return false;
+	if (status == 0)
+		return has_lost_process(c, child, now_us);
 	if (c->memory.slots_have_controller)
 		return resource_limits_oom_killed(&c->controllers, child->tree.cgroup);
 	if (!shows_sigkill(status))
@@ -586,7 +635,7 @@ void child_find_memory_cause(struct children *c, struct child *child, int status
 void child_retire_used_cgroup(const struct children *c, const struct child *child, uint64_t now_us)
 {
 	const char *cgroup = child->tree.cgroup;
-	const bool is_short = now_us < child->started_us + SHORT_JOB_US;
+	const bool is_short = is_too_short_for_a_kill(c, child, now_us);
 
 	if (!c->memory.slots_have_controller || (is_short && !child->is_short_of_memory))
 		return;

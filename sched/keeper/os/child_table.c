@@ -43,3 +43,12 @@ void children_snapshot_trees(struct children *c, struct procfs_snapshot *process
 	procfs_snapshot_init(processes);
 	process_trees_mark(c->trees, count, processes);
 }
+
+const struct child *children_find_token(const struct children *c, uint64_t token)
+{
+	const struct child *child = LIST_FIRST(&c->running);
+
+	while (child != NULL && child->token != token)
+		child = LIST_NEXT(child, link);
+	return child;
+}

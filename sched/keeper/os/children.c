@@ -19,17 +19,22 @@
 #include "sched/keeper/os/children_internal.h"
 #include "sched/keeper/os/self_test_run.h"
 #include "sched/keeper/os/spawn_pool.h"
+#include "sched/os/adopters.h"
 #include "sched/os/cgroup.h"
 #include "sched/os/dir_pool.h"
 #include "sched/proto/exec/exec_options.h"
+#include "sched/proto/exec/session_argv.h"
 #include "sched/proto/messages/keeper_protocol.h"
 #include "sched/spawn/files_helper.h"
 #include "sched/spawn/image_helper.h"
 #include "sched/spawn/job_dirs.h"
+#include "sched/spawn/sandbox.h"
 #include "sched/spawn/upload_parts.h"
 
 /* Between scans for orphans of ended attempts. */
 #define SWEEP_INTERVAL_US UINT64_C(200000)
+/* The end of an orphan in a sandbox sends the keeper no SIGCHLD. */
+#define DRAIN_CHECK_INTERVAL_US UINT64_C(50000)
 
 struct children *children_open(const char *user, const char *cgroup, const char **error)
 {
@@ -73,11 +78,17 @@ struct self_test children_self_test(struct children *c, char *cgroup, const char
 }
 
 struct self_test children_init_isolation(struct children *c, const struct job_namespace *ns,
-					 const char *data_dir)
+					 const char *data_dir, char *const *private_paths)
 {
-	launcher_set_isolation(c->launcher, ns, data_dir);
+	if (ns->needs_sandboxes)
+		c->sandboxes = sandbox_table_open(data_dir, private_paths);
+	launcher_set_isolation(c->launcher, ns, c->sandboxes, data_dir);
 	janitor_init(&c->janitor, ns->fd, c->inotify_fd, data_dir);
-	return self_test_isolation(c->launcher, data_dir);
+	const struct self_test test = self_test_isolation(c->launcher, data_dir);
+
+	if (c->sandboxes != NULL)
+		sandbox_table_expire(c->sandboxes, UINT64_MAX);
+	return test;
 }
 
 void children_set_launcher(struct children *c, struct launcher_client *client)
@@ -94,7 +105,7 @@ void children_set_rlimits(struct children *c, const struct job_rlimits *configur
 uint32_t children_capabilities(const struct children *c)
 {
 	return controllers_capabilities(&c->controllers) | EXEC_CAP_MEMORY | EXEC_CAPS_ALWAYS |
-	       EXEC_CAP_INPUT | image_helper_capabilities() |
+	       EXEC_CAP_INPUT | EXEC_CAP_OWN_LEASE | image_helper_capabilities() |
 	       (files_helper_is_installed() ? EXEC_CAP_FILES | EXEC_CAPS_WITH_FILES : 0);
 }
 
@@ -104,6 +115,7 @@ static void child_free(struct children *c, struct child *child)
 	if (child->unisolated_workdir != NULL)
 		LIST_REMOVE(child, unisolated_link);
 	output_watch_fini(&child->output);
+	sandbox_release(child->sandbox);
 	free(child->unisolated_workdir);
 	free(child->shared_workdir);
 	free(child->packer);
@@ -138,6 +150,7 @@ void children_close(struct children *c)
 	for (uint32_t i = 0; i < STREAM_COUNT; i++)
 		buffer_fini(&c->lost_tails[i]);
 	launcher_close(c->launcher);
+	sandbox_table_close(c->sandboxes);
 	controllers_fini(&c->controllers);
 	fd_close(c->inotify_fd);
 	free(c);
@@ -145,7 +158,8 @@ void children_close(struct children *c)
 
 /* --- Spawning --- */
 
-static struct child *create_child(const struct spawn_request *spawn, uint64_t now_us)
+static struct child *create_child(const struct children *c, const struct spawn_request *spawn,
+				  uint64_t now_us)
 {
 	struct child *child = must_calloc(1, sizeof(*child));
 
@@ -153,7 +167,9 @@ static struct child *create_child(const struct spawn_request *spawn, uint64_t no
 	child->joining = spawn->joins_attempt ? spawn->session : id_none;
 	output_watch_init(&child->output, spawn->stdout_path, spawn->stderr_path, spawn->max_output,
 			  now_us);
-	child->isolated = spawn->isolated_owner[0] != '\0';
+	if (spawn->output_is_log)
+		output_limit_make_log(&child->output.limit);
+	child->isolated = spawn->isolated_owner[0] != '\0' && c->sandboxes == NULL;
 	child->shares_workdir = job_dirs_workdir_is_shared(spawn);
 	if (child->shares_workdir)
 		child->shared_workdir = must_strdup(spawn->directory);
@@ -199,6 +215,22 @@ static void add_unisolated_step(struct children *c, struct child *child, const c
 	LIST_INSERT_HEAD(&c->unisolated_steps, child, unisolated_link);
 }
 
+/* A session's helper goes where its job is, even if the worker's settings have changed since. In a
+ * sandbox it needs the pid that the job's first process has there. Returns that command line, which the
+ * caller frees, or NULL. */
+static const char **join_sandbox(const struct children *c, struct spawn_request *request)
+{
+	const struct child *job = children_find_token(c, request->token);
+
+	if (job == NULL || c->sandboxes == NULL)
+		return NULL;
+	snprintf(request->isolated_owner, sizeof(request->isolated_owner), "%s",
+		 job->sandbox != NULL ? job->sandbox->owner : "");
+	if (job->sandbox == NULL)
+		return NULL;
+	return session_argv_with_leader(request->argv, job->inner_leader);
+}
+
 void children_spawn(struct children *c, const struct spawn_request *spawn, uint64_t now_us)
 {
 	const char *refusal = spawn->joins_attempt ? children_refuse_session(c, spawn) : NULL;
@@ -208,14 +240,14 @@ void children_spawn(struct children *c, const struct spawn_request *spawn, uint6
 	 * did. It would protect nothing either, because the job runs as the node's user already. */
 	if (is_plain_step(spawn) && has_unisolated_step(c, spawn->directory))
 		request.isolated_owner[0] = '\0';
-	struct child *child = create_child(&request, now_us);
+	struct child *child = create_child(c, &request, now_us);
 
 	if (!spawn->joins_attempt)
 		c->output_sharing.spool_max = spawn->spool_max;
 	c->reserving_count += child->has_reservation;
 	c->disks.starting_count++;
 	children_tell_disk_watch(c);
-	if (is_plain_step(spawn) && !child->isolated)
+	if (is_plain_step(spawn) && request.isolated_owner[0] == '\0')
 		add_unisolated_step(c, child, spawn->directory);
 	if (refusal != NULL) {
 		spawn_pool_refuse(c->spawn_pool, child, refusal);
@@ -226,7 +258,12 @@ void children_spawn(struct children *c, const struct spawn_request *spawn, uint6
 	request.yields_memory = spawn->memory == 0 && c->reserving_count > 0;
 	if (spawn->saves_results)
 		child_prepare_packer(child, &request);
+	const char **argv = spawn->joins_attempt ? join_sandbox(c, &request) : NULL;
+
+	if (argv != NULL)
+		request.argv = argv;
 	spawn_pool_submit(c->spawn_pool, &request, child, now_us);
+	free(argv);
 }
 
 int children_poll_timeout_ms(const struct children *c, uint64_t now_us)
@@ -239,6 +276,9 @@ static void add_running_child(struct children *c, struct child *child,
 {
 	child->tree.leader = result->pid;
 	child->tree.supervisor = result->supervisor;
+	child->tree.adopter = result->sandbox != NULL ? result->sandbox->init : 0;
+	child->inner_leader = result->inner_pid;
+	child->cache_uid = result->sandbox != NULL ? result->cache_uid : result->uid;
 	child->uid = result->uid;
 	child->launcher_fd = result->launcher_fd;
 	if (result->supervisor != 0)
@@ -277,6 +317,8 @@ bool children_next_spawned(struct children *c, struct event *out)
 	if (!spawn_pool_take_result(c->spawn_pool, out->now_us, &c->launched, &context))
 		return false;
 	struct child *child = context;
+	sandbox_release(child->sandbox); /* a packer's child has one already */
+	child->sandbox = result->sandbox;
 	out->kind = EVENT_SPAWNED;
 	out->spawned.token = child->token;
 	out->spawned.pid = result->pid;
@@ -401,6 +443,8 @@ static void reap_orphan(struct children *c, pid_t pid, uint64_t now_us)
 	else if (procfs_read_process(pid, &process))
 		owner = children_orphan_owner(c, children_list_trees(c), &process, &has_markers);
 	(void)reap_process(pid, owner);
+	if (c->sandboxes != NULL)
+		sandbox_table_handle_exit(c->sandboxes, pid);
 	forget_joining(c, pid);
 }
 
@@ -468,6 +512,7 @@ static void take_supervisor_status(struct children *c, struct child *child, stru
 		out->exited.file_fault = FILE_FAULT_DAMAGED;
 	out->exited.setup_failed = out->exited.status != 0 && status.fault == START_FAULT_SETUP;
 	out->exited.has_timed_out = status.progress == COMMAND_TIMED_OUT;
+	out->exited.is_unhealthy = status.progress == COMMAND_UNHEALTHY;
 	out->exited.data_loss = (uint8_t)status.data_loss;
 	out->exited.missing_outputs = c->gaps.value.missing;
 	out->exited.has_incomplete_outputs = c->gaps.value.is_incomplete;
@@ -534,7 +579,7 @@ static void end_child(struct children *c, struct child *child, uint64_t now_us, 
 		child_queue_packer(c, child, now_us);
 	else
 		child_free(c, child);
-	if (c->next_sweep_us == UINT64_MAX && has_child_processes(0))
+	if (c->next_sweep_us == UINT64_MAX && children_have_processes(c))
 		c->next_sweep_us = LIST_EMPTY(&c->running) ? now_us : now_us + SWEEP_INTERVAL_US;
 }
 
@@ -621,8 +666,24 @@ bool children_reap_is_deferred(const struct children *c)
 	return c->reap_deferred || c->reap_due;
 }
 
+static uint64_t drain_check_due_us(const struct children *c)
+{
+	return c->draining_count > 0 && adopters_exist() ? c->next_drain_check_us : UINT64_MAX;
+}
+
+static void check_sandboxes(struct children *c, uint64_t now_us)
+{
+	sandbox_table_expire(c->sandboxes, now_us);
+	if (now_us < drain_check_due_us(c))
+		return;
+	c->reap_due = true;
+	c->next_drain_check_us = now_us + DRAIN_CHECK_INTERVAL_US;
+}
+
 void children_sweep(struct children *c, uint64_t now_us)
 {
+	if (c->sandboxes != NULL)
+		check_sandboxes(c, now_us);
 	children_start_packers(c, now_us);
 	children_check_shortage(c, now_us);
 	children_start_survey(c, now_us);
@@ -634,7 +695,7 @@ void children_sweep(struct children *c, uint64_t now_us)
 	if (now_us < c->next_sweep_us)
 		return;
 	bool again =
-		children_kill_orphans(c) || (LIST_EMPTY(&c->running) && has_child_processes(0));
+		children_kill_orphans(c) || (LIST_EMPTY(&c->running) && children_have_processes(c));
 	c->next_sweep_us = again ? now_us + SWEEP_INTERVAL_US : UINT64_MAX;
 }
 
@@ -650,6 +711,9 @@ uint64_t children_deadline_us(const struct children *c)
 	}
 	if (c->signals_pending)
 		deadline_us = min_u64(deadline_us, c->next_signal_scan_us);
+	if (c->sandboxes != NULL)
+		deadline_us = min_u64(deadline_us, sandbox_table_deadline_us(c->sandboxes));
+	deadline_us = min_u64(deadline_us, drain_check_due_us(c));
 	deadline_us = min_u64(deadline_us, c->next_packer_us);
 	deadline_us = min_u64(deadline_us, c->output_sharing.due_us);
 	deadline_us = min_u64(deadline_us, children_shortage_due_us(c));

@@ -31,9 +31,10 @@ void children_close(struct children *c);
 
 /* Run the trial launch of self_test_run.h. Clears `cgroup` if jobs cannot use it. */
 struct self_test children_self_test(struct children *c, char *cgroup, const char *data_dir);
-/* Set up isolation and try it. Call once, before any spawn. Borrows `ns`. */
+/* Set up isolation and try it. Call once, before any spawn. Borrows its arguments.
+ * `private_paths` ends with NULL. */
 struct self_test children_init_isolation(struct children *c, const struct job_namespace *ns,
-					 const char *data_dir);
+					 const char *data_dir, char *const *private_paths);
 /* Have witan-launcher start the jobs that have a launch order. Borrows `client`. */
 void children_set_launcher(struct children *c, struct launcher_client *client);
 void children_set_rlimits(struct children *c, const struct job_rlimits *configured);
@@ -48,7 +49,8 @@ bool children_next_spawned(struct children *c, struct event *out);
 int children_poll_timeout_ms(const struct children *c, uint64_t now_us);
 /* Whether the child is a supervisor whose command has ended by itself. */
 bool children_command_has_ended(struct children *c, int32_t pid);
-/* Returns each such child once, and otherwise 0. Call it after spawns and inotify events. */
+/* Returns each such child once, and each whose check keeps failing; otherwise 0. Call it after spawns,
+ * inotify events and output. */
 int32_t children_next_command_end(struct children *c);
 /* A keeper_part_passer. */
 bool children_pass_parts(void *children, int32_t pid, uint32_t count);

@@ -30,7 +30,7 @@ enum child_phase {
 	PHASE_ENDING, /* the leader's exit ends the attempt, even after SIGTERM */
 };
 
-/* What the keeper knows of COMMAND_ENDED. */
+/* What the keeper knows of COMMAND_ENDED or COMMAND_UNHEALTHY. A supervisor reports at most one. */
 enum command_end_state { COMMAND_END_AWAITED, COMMAND_END_FOUND, COMMAND_END_REPORTED };
 
 /* See child_shortage.c. */
@@ -52,7 +52,10 @@ struct child {
 	struct attempt attempt;
 	char *shared_workdir; /* owned, or NULL; for witan-launcher, the marker that stands for it */
 	uint32_t uid;
+	uint32_t cache_uid; /* names its image cache */
 	uint64_t tmpdir_key;
+	struct sandbox *sandbox;      /* acquired, or NULL */
+	int32_t inner_leader;         /* the leader's pid there */
 	struct spawn_request *packer; /* owned; NULL unless the job has download paths */
 	char *launcher_directory;     /* owned; where witan-launcher keeps its files, or NULL */
 	bool is_packer;
@@ -80,7 +83,7 @@ struct child {
 	bool shares_workdir;
 	bool has_files;
 	bool may_share_results; /* with parallel steps, also in a directory of the user's */
-	bool isolated;
+	bool isolated;          /* under its owner's uid */
 	bool uses_image_cache;
 	bool has_limits;
 	bool has_reservation;                /* it counts in `reserving_count` */
@@ -129,6 +132,8 @@ struct memory_watch {
 	bool is_short;                     /* and no job is being stopped for that */
 	struct memory_stall stall;
 	struct kill_counter keeper_kills, launcher_kills;
+	uint64_t machine_kills;   /* as last read, if the slots have the controller */
+	uint64_t machine_kill_us; /* when that last changed */
 };
 
 struct disk_watch {
@@ -189,6 +194,8 @@ struct children {
 	struct output_sharing output_sharing;
 	struct usage_sampler *sampler;
 	struct launcher *launcher;
+	struct sandbox_table *sandboxes; /* NULL if jobs are isolated by their uids */
+	uint64_t next_drain_check_us;
 	struct launcher_client *launcher_client; /* may be NULL */
 	struct spawn_pool *spawn_pool;
 	struct cgroup_controllers controllers;
@@ -209,6 +216,7 @@ struct children {
 /* --- child_table.c --- */
 
 struct child *children_find(struct children *c, int32_t pid);
+const struct child *children_find_token(const struct children *c, uint64_t token);
 void child_set_phase(struct children *c, struct child *child, enum child_phase phase);
 /* Fill c->trees, and return their number. */
 uint32_t children_list_trees(struct children *c);
@@ -299,6 +307,8 @@ struct child *children_orphan_owner(struct children *c, uint32_t tree_count,
 bool children_kill_orphans(struct children *c);
 /* `options` may restrict the question to the main thread, which starts no jobs but adopts orphans. */
 bool has_child_processes(int options);
+/* Whether any process may be left, besides the inits of sandboxes. */
+bool children_have_processes(const struct children *c);
 /* End the grace period of the children that have no process left. Returns whether there was one. */
 bool children_end_drained(struct children *c);
 /* Of the processes that outlive the child's leader, kill those outside its group. Returns the CPU

@@ -15,6 +15,8 @@
 #include "sched/keeper/os/service.h"
 #include "sched/keeper/os/socket.h"
 
+#define FIXED_ARGUMENTS     8u
+#define PRIVATE_OPTION      "--private="
 #define INHERITED_LISTEN_FD 3 /* must match --listen below */
 /* After this many unanswered requests, assume that the unit is broken or serves another node.
  * systemd also rejects the requests that arrive while the previous keeper ends. */
@@ -56,13 +58,25 @@ static int start_child(const char *program, char *const *argv, int listen_fd)
 	return WIFEXITED(status) && WEXITSTATUS(status) == 0 ? 0 : -ECHILD;
 }
 
+/* The keeper has another current directory. The caller frees the arguments. */
+static void add_private_paths(const struct keeper_start_options *options, char **arguments)
+{
+	char argument[sizeof(PRIVATE_OPTION) + PATH_MAX] = PRIVATE_OPTION;
+
+	for (uint32_t i = 0; i < KEEPER_PRIVATE_PATHS_MAX; i++)
+		if (options->private_paths[i] != NULL &&
+		    realpath(options->private_paths[i], argument + strlen(PRIVATE_OPTION)) != NULL)
+			*arguments++ = must_strdup(argument);
+}
+
 static int start_keeper(struct keeper_start_options *options, const char *path, int listen_fd)
 {
 	const char *cgroup = options->cgroup == NULL ? "auto" : options->cgroup;
 	char text[5][KEEPER_TEXT_MAX + 16];
 	char *request[] = {(char *)"keeper", text[0], text[1], text[2], text[3], NULL};
-	char *argv[] = {(char *)"witan", (char *)"keeper",     text[0], text[1], text[2],
-			text[3],         (char *)"--listen=3", text[4], NULL};
+	char *argv[FIXED_ARGUMENTS + KEEPER_PRIVATE_PATHS_MAX + 1] = {
+		(char *)"witan", (char *)"keeper",     text[0], text[1], text[2],
+		text[3],         (char *)"--listen=3", text[4]};
 	struct os_error error = {""};
 
 	snprintf(text[0], sizeof(text[0]), "--socket=%s", path);
@@ -82,8 +96,13 @@ static int start_keeper(struct keeper_start_options *options, const char *path, 
 			return -errno; /* the unit exists, and has refused before we could send */
 	}
 	snprintf(text[4], sizeof(text[4]), "--unit-error=%s", error.text);
-	return start_child(options->program == NULL ? "/proc/self/exe" : options->program, argv,
-			   listen_fd);
+	add_private_paths(options, argv + FIXED_ARGUMENTS);
+	const int result = start_child(
+		options->program == NULL ? "/proc/self/exe" : options->program, argv, listen_fd);
+
+	for (char **argument = argv + FIXED_ARGUMENTS; *argument != NULL; argument++)
+		free(*argument);
+	return result;
 }
 
 /* A unit that does not answer may be broken, or may hold a keeper that refuses this agent. */

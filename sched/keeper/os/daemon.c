@@ -33,7 +33,10 @@
 #include "sched/keeper/keeper.h"
 #include "sched/keeper/os/children.h"
 #include "sched/keeper/os/delegation.h"
+#include "sched/keeper/os/guard_setup.h"
 #include "sched/keeper/os/keeper_lock.h"
+#include "sched/keeper/os/reaper_start.h"
+#include "sched/keeper/os/resident_code.h"
 #include "sched/keeper/os/self_test_run.h"
 #include "sched/keeper/os/service.h"
 #include "sched/keeper/os/socket.h"
@@ -41,6 +44,8 @@
 #include "sched/os/job_user.h"
 #include "sched/proto/messages/keeper_protocol.h"
 #include "sched/proto/messages/keeper_rlimits.h"
+#include "sched/proto/messages/keeper_start.h"
+#include "sched/spawn/endpoint_filter.h"
 #include "sched/spawn/rlimits.h"
 
 /* An agent with this many unread bytes is disconnected. It then reconnects. */
@@ -60,6 +65,7 @@ struct options {
 	int listen_fd; /* -1: create the listener */
 	char data_dir[KEEPER_TEXT_MAX];
 	struct job_namespace job_namespace;
+	char *private_paths[KEEPER_PRIVATE_PATHS_MAX + 1]; /* ends with NULL */
 };
 
 struct keeper_daemon {
@@ -68,6 +74,7 @@ struct keeper_daemon {
 	struct launcher_client *launcher;
 	struct outbox *outbox;
 	const char *socket;
+	const char *slots_dir; /* the parent of the jobs' cgroups, or "" */
 	ino_t socket_inode;
 	int listen_fd;
 	int activation_fd; /* -1: not started by systemd */
@@ -79,6 +86,7 @@ struct keeper_daemon {
 	struct buffer out;
 	struct keeper_status sent_status; /* to this agent; zero before the first */
 	bool coalescing; /* `out` holds only messages that may wait for COALESCE_MS */
+	bool awaits_first_message;
 	bool exiting;
 };
 
@@ -152,7 +160,10 @@ static void collect_command_ends(struct keeper_daemon *d)
 	for (int32_t pid; (pid = children_next_command_end(d->children)) != 0;) {
 		const struct event event = make_event(EVENT_WAKE);
 
-		keeper_report_command_end(d->keeper, pid, d->outbox);
+		if (children_command_has_ended(d->children, pid))
+			keeper_report_command_end(d->keeper, pid, d->outbox);
+		else
+			keeper_stop_unhealthy(d->keeper, pid, event.now_us, d->outbox);
 		execute_effects(d, &event);
 	}
 }
@@ -252,6 +263,7 @@ static void accept_agent(struct keeper_daemon *d)
 		buffer_clear(&d->out);
 	}
 	d->agent_fd = fd;
+	d->awaits_first_message = true;
 	memset(&d->sent_status, 0, sizeof(d->sent_status));
 	children_set_rlimits(d->children, &(struct job_rlimits){0});
 	launcher_client_schedule_probe(d->launcher, 0); /* it may have been set up meanwhile */
@@ -271,6 +283,25 @@ static bool apply_rlimits(struct keeper_daemon *d, struct bytes body)
 	return true;
 }
 
+/* Returns false for any other message. The previous connection's guard lasts until the first message,
+ * because its jobs may still be starting. */
+static bool apply_credential_guard(struct keeper_daemon *d, struct bytes body)
+{
+	struct credential_guard guard;
+
+	if (!d->awaits_first_message)
+		return false;
+	d->awaits_first_message = false;
+	const bool has_guard = credential_guard_decode(body, &guard) == OK;
+
+	if (!has_guard)
+		guard = (struct credential_guard){};
+	const struct self_test test = guard_setup_apply(&guard, d->slots_dir);
+
+	keeper_set_guard_test(d->keeper, &test);
+	return has_guard;
+}
+
 /* Dispatch the complete messages in d->in. False on a framing error. */
 static bool dispatch_messages(struct keeper_daemon *d)
 {
@@ -286,7 +317,8 @@ static bool dispatch_messages(struct keeper_daemon *d)
 		struct event event = make_event(EVENT_AGENT);
 		event.agent.up = true;
 		event.agent.body = body;
-		if (!apply_rlimits(d, body) && !launcher_client_reboot(d->launcher, body))
+		if (!apply_credential_guard(d, body) && !apply_rlimits(d, body) &&
+		    !launcher_client_reboot(d->launcher, body))
 			dispatch(d, &event);
 		offset += consumed;
 	}
@@ -542,8 +574,8 @@ static bool daemon_init(struct keeper_daemon *d, const struct options *options,
 	must(d->timer_fd >= 0);
 	d->outbox = outbox_open();
 	const struct self_test test = run_self_test(d, options, cgroup);
-	const struct self_test isolation_test =
-		children_init_isolation(d->children, &options->job_namespace, options->data_dir);
+	const struct self_test isolation_test = children_init_isolation(
+		d->children, &options->job_namespace, options->data_dir, options->private_paths);
 	d->keeper = keeper_open(
 		&(struct keeper_config){.now_us = clock_now_us(),
 					.pid = getpid(),
@@ -621,7 +653,7 @@ static bool daemonize(const struct options *options)
 		close(null_fd);
 	if (log_fd > 2)
 		close(log_fd);
-	return chdir("/") == 0;
+	return chdir("/") == 0 && reaper_start();
 }
 
 static bool parse_options(int argc, char **argv, struct options *options)
@@ -633,8 +665,10 @@ static bool parse_options(int argc, char **argv, struct options *options)
 		{"user", required_argument, NULL, 'u'},
 		{"listen", required_argument, NULL, 'l'},
 		{"unit-error", required_argument, NULL, 'e'},
+		{"private", required_argument, NULL, 'p'},
 		{0},
 	};
+	uint32_t private_count = 0;
 	char socket[KEEPER_TEXT_MAX];
 	int c;
 
@@ -652,6 +686,8 @@ static bool parse_options(int argc, char **argv, struct options *options)
 			options->user = optarg;
 		else if (c == 'e')
 			options->unit_error = optarg;
+		else if (c == 'p' && private_count < KEEPER_PRIVATE_PATHS_MAX)
+			options->private_paths[private_count++] = optarg;
 		else if (c == 'l')
 			options->listen_fd = (int)strtol(optarg, NULL, 10);
 		else
@@ -668,7 +704,8 @@ static bool parse_options(int argc, char **argv, struct options *options)
 static int usage(void)
 {
 	fprintf(stderr, "usage: witan keeper --socket PATH [--node ID] "
-			"[--cgroup none|auto|PATH] [--user NAME] [--listen FD] | --service\n");
+			"[--cgroup none|auto|PATH] [--user NAME] [--listen FD] "
+			"[--private PATH]... | --service\n");
 	return 64;
 }
 
@@ -677,6 +714,7 @@ static int serve(struct options *options, struct delegation cgroup, int activati
 	struct keeper_daemon d = {.listen_fd = options->listen_fd,
 				  .activation_fd = activation_fd,
 				  .socket = options->socket,
+				  .slots_dir = cgroup.path,
 				  .socket_inode = inode_of(options->socket)};
 
 	fcntl(d.listen_fd, F_SETFD, FD_CLOEXEC);
@@ -695,6 +733,7 @@ static int serve(struct options *options, struct delegation cgroup, int activati
 	if (lock_fd < 0)
 		fprintf(stderr, "witan keeper: cannot write keeper.lock: %s\n", strerror(errno));
 	update_pid_file(options->socket, true);
+	resident_code_lock();
 	while (!d.exiting) {
 		poll_once(&d);
 		/* A full disk gets jobs again once it has room, and they need the record. */
@@ -722,6 +761,7 @@ static int service_main(void)
 
 	rlimits_init(); /* while it is root */
 	device_filter_load();
+	endpoint_filter_load();
 	if (!keeper_service_accept(&service, &error)) {
 		fprintf(stderr, "witan keeper: cannot accept a node's start request: %s\n",
 			error.text);
@@ -762,6 +802,7 @@ int keeper_main(int argc, char **argv)
 	lower_file_limit();
 	rlimits_init();
 	device_filter_load();
+	endpoint_filter_load();
 	job_namespace_init(&options.job_namespace);
 	if (options.unit_error[0] != '\0' && geteuid() != 0) /* that is why it is not root */
 		snprintf(options.job_namespace.error.text, OS_ERROR_MAX, "%s", options.unit_error);

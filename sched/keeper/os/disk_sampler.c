@@ -40,6 +40,7 @@ struct disk_sampler {
 	bool has_thread, stopping, has_jobs;
 	bool is_resting; /* it has to be woken for a job */
 	bool is_reading;
+	bool is_sample_awaited; /* the first of a period, until it is taken or overdue */
 	char paths[JOB_DISK_COUNT][KEEPER_TEXT_MAX];
 	struct disk_sample sample;
 };
@@ -140,7 +141,7 @@ static void wait_us(struct disk_sampler *s, uint64_t delay_us)
 
 static void rest(struct disk_sampler *s)
 {
-	s->is_resting = true;
+	s->is_resting = s->is_sample_awaited = true;
 	if (s->sample.levels[DISK_OF_LAUNCHER][RESOURCE_BYTES].total > 0)
 		wait_us(s, IDLE_INTERVAL_US);
 	else if (!s->stopping)
@@ -166,6 +167,7 @@ static struct comparison take_sample(struct disk_sampler *s, bool has_rested)
 	const struct comparison result = compare(&s->sample, &sample);
 
 	s->sample = sample;
+	s->is_sample_awaited = false;
 	pthread_cond_signal(&s->sampled);
 	return result;
 }
@@ -201,6 +203,7 @@ struct disk_sampler *disk_sampler_open(const char *data_dir)
 	snprintf(s->paths[DISK_OF_DATA], KEEPER_TEXT_MAX, "%s", data_dir);
 	s->event_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
 	must(s->event_fd >= 0);
+	s->is_sample_awaited = true;
 	pthread_mutex_init(&s->lock, NULL);
 	pthread_condattr_init(&attr);
 	pthread_condattr_setclock(&attr, CLOCK_MONOTONIC);
@@ -274,19 +277,18 @@ static void wake_thread(struct disk_sampler *s)
 static void begin_period(struct disk_sampler *s)
 {
 	const struct timespec until = time_after(FIRST_SAMPLE_WAIT_US);
-	const uint64_t period = s->sample.period;
 
 	wake_thread(s);
-	while (s->has_thread && s->sample.period == period)
+	while (s->has_thread && s->is_sample_awaited)
 		if (pthread_cond_timedwait(&s->sampled, &s->lock, &until) != 0)
-			return;
+			s->is_sample_awaited = false;
 }
 
 void disk_sampler_set_busy(struct disk_sampler *s, bool has_jobs)
 {
 	pthread_mutex_lock(&s->lock);
 	s->has_jobs = has_jobs;
-	if (has_jobs && (s->is_resting || !s->has_thread))
+	if (has_jobs && s->is_sample_awaited)
 		begin_period(s);
 	pthread_mutex_unlock(&s->lock);
 }

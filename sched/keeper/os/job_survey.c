@@ -84,7 +84,7 @@ static void measure_spool(const struct children *c, const struct child *child,
 	if (child->tree.supervisor == 0 && stat(c->janitor.spool, &spool) == 0)
 		unlinked_files_add(child->tree.leader, spool.st_dev, usage);
 	if (child->uses_image_cache && child->tree.supervisor == 0) {
-		snprintf(path, sizeof(path), "%s/%u", c->janitor.images, child->uid);
+		snprintf(path, sizeof(path), "%s/%u", c->janitor.images, child->cache_uid);
 		image_scratch_measure(AT_FDCWD, path, child->attempt, usage);
 	}
 }

@@ -85,6 +85,7 @@ static enum outcome launch_and_wait(struct launcher *launcher, const struct spaw
 	if (launch_prepare(launcher, spawn, plan, &result))
 		result = launch_run(plan);
 	launch_plan_close(plan);
+	sandbox_release(result.sandbox);
 	*error = result.error;
 	if (result.err == ERR_NOT_FOUND)
 		/* an image without coreutils: all steps before exec succeeded */

@@ -18,7 +18,8 @@
 #define THREADS_MAX       64u             /* bounds the number of hung spawns */
 #define STALL_US          UINT64_C(50000) /* without progress for this long, add a thread */
 #define POLL_MS           2
-#define LOOKUP_TIMEOUT_US UINT64_C(5000000) /* after that, the spawn fails with ETIMEDOUT */
+#define LOOKUP_TIMEOUT_US UINT64_C(5000000)  /* after that, the spawn fails with ETIMEDOUT */
+#define OVERDUE_US        UINT64_C(11000000) /* after a sandbox's creation and the child's timer */
 /* Also used by the vforked child and by NSS lookups. */
 #define THREAD_STACK_SIZE (256u << 10)
 
@@ -249,6 +250,9 @@ static struct spawn_task *take_finished(struct spawn_pool *pool, uint64_t now_us
 		if (task != NULL && !done && thread->in_lookup &&
 		    now_us >= thread->started_us + LOOKUP_TIMEOUT_US)
 			return abandon_lookup(thread);
+		if (task != NULL && !done && !thread->in_lookup &&
+		    now_us >= thread->started_us + OVERDUE_US)
+			launch_plan_kill_sandboxed(thread->plan);
 		if (!done)
 			continue;
 		atomic_store_explicit(&thread->done, false, memory_order_relaxed);
@@ -296,7 +300,7 @@ bool spawn_pool_has_pid(const struct spawn_pool *pool, int32_t pid)
 {
 	for (uint32_t i = 0; i < pool->thread_count; i++)
 		if (pool->threads[i].task != NULL && !pool->threads[i].in_lookup &&
-		    launch_plan_pid(pool->threads[i].plan) == pid)
+		    launch_plan_has_pid(pool->threads[i].plan, pid))
 			return true;
 	return false;
 }

@@ -71,7 +71,7 @@ static void note_orphans(const struct procfs_snapshot *processes)
 		const struct procfs_process *process = &processes->items[i];
 		struct usage_probe *probe = process->mark;
 
-		if (probe != NULL && process->parent == keeper &&
+		if (probe != NULL && procfs_is_adopted(process, keeper) &&
 		    process->session != probe->tree.leader)
 			procfs_snapshot_append(&probe->next.orphans, process);
 	}

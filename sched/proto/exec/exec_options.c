@@ -173,6 +173,7 @@ uint32_t exec_options_required_capabilities(const struct exec_options *options)
 	       (options->image.reference[0] ? EXEC_CAPS_IMAGE : 0u) |
 	       (options->image.user[0] || options->image.pull ? EXEC_CAP_SUPERVISION : 0u) |
 	       (supervision_any(&options->supervision) ? EXEC_CAP_SUPERVISION : 0u) |
+	       (options->supervision.check.len > 0 ? EXEC_CAP_OWN_LEASE : 0u) |
 	       (options->session.kind == SESSION_INPUT ? EXEC_CAP_SUPERVISION | EXEC_CAP_INPUT
 						       : 0u) |
 	       (options->withholds_input ? EXEC_CAP_INPUT : 0u);
@@ -203,6 +204,8 @@ const char *exec_options_reject_reason(const struct exec_options *options, uint3
 		return "the worker lacks witan-image";
 	if (missing & EXEC_CAP_INPUT)
 		return "the worker " LACKS_INPUT;
+	if (missing & EXEC_CAP_OWN_LEASE)
+		return "the worker " LACKS_OWN_LEASE;
 	if (missing & EXEC_CAP_MEMORY)
 		return "cannot enforce --memory on this worker";
 	if (missing & EXEC_CAP_CPU)

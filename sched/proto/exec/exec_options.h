@@ -52,6 +52,8 @@ enum {
 	/* UPGRADE_FROM(0.6.0): its keeper can neither stream nor withhold standard input. Add this to
 	 * EXEC_CAPS_ALWAYS, and delete the tests of it. */
 	EXEC_CAP_INPUT = 1 << 15,
+	/* UPGRADE_FROM(0.6.0): likewise, its keeper knows no job's own lease, and no check. */
+	EXEC_CAP_OWN_LEASE = 1 << 5,
 	EXEC_CAP_IMAGE_TOOLS = 1 << 18,  /* witan-image, skopeo and umoci */
 	EXEC_CAP_IMAGE_KERNEL = 1 << 19, /* user namespaces and overlays without privileges */
 	EXEC_CAP_SUPERVISION = 1 << 22,  /* witan-image is installed */
@@ -95,6 +97,9 @@ enum {
 /* What a worker without each of these lacks. */
 #define LACKS_INPUT                                                                                \
 	"cannot pass on standard input until its running jobs end and its keeper restarts"
+#define LACKS_OWN_LEASE                                                                            \
+	"cannot run jobs with always, lease or check until its running jobs end and its keeper "   \
+	"restarts"
 #define LACKS_IMAGE_TOOLS      "lacks skopeo, umoci or witan-image"
 #define LACKS_IMAGE_KERNEL     "cannot create user namespaces with overlay mounts"
 #define LACKS_IMAGE_WITH_FILES "cannot create user namespaces for jobs with files"

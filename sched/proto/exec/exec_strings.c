@@ -97,6 +97,7 @@ static void add_supervision(struct words *words, const struct supervision *super
 	add_option(words, "--stdout-file", supervision->stdout_path);
 	add_option(words, "--stderr-file", supervision->stderr_path);
 	add_option(words, "--owner", bytes_str(supervision->owner));
+	add_option(words, "--check", supervision->check);
 	if (supervision->overlays_upload)
 		add_word(words, BYTES("--overlay"));
 	if (supervision->warn_after_ms == 0)

@@ -6,7 +6,8 @@
 /* `packed` must have been validated. The list ends with NULL, and has room for `spare` more
  * entries. Pointers and strings share one allocation, which the caller frees. */
 const char **exec_strings_decode(struct bytes packed, uint32_t spare);
-/* Whether the job has an image, output files or a warning, which the supervisor gets as arguments. */
+/* Whether the job has an image, output files, a warning or a check, which the supervisor gets as
+ * arguments. */
 bool exec_command_is_wrapped(const struct exec_options *options);
 /* Like exec_strings_decode(), for a job's command with those arguments. The job's timeout counts
  * from `now_us`. */

@@ -84,7 +84,8 @@ void job_image_decode(struct unpack *u, struct job_image *out);
 #define IMAGE_HELPER_PATH "/proc/self/fd/40"
 #define IMAGE_TOOL_PATH   "/usr/local/bin:/usr/bin:/bin" /* of skopeo and umoci */
 /* From the keeper: a directory of the job's account. */
-#define IMAGE_CACHE_VARIABLE "WITAN_IMAGE_CACHE"
+#define IMAGE_CACHE_DIRECTORY "images" /* in the data directory */
+#define IMAGE_CACHE_VARIABLE  "WITAN_IMAGE_CACHE"
 /* From a keeper or launcher that removes abandoned roots. */
 #define IMAGE_SWEPT_VARIABLE "WITAN_IMAGE_SWEPT"
 /* From the worker: image_cache_max, in bytes. */

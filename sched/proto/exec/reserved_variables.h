@@ -23,9 +23,11 @@
 #define SKIPPED_STEPS_VARIABLE "WITAN_INPUTS_SKIPPED"
 /* From the director: if the job misses a required path, its private workdir is to stay as cache. */
 #define KEEP_VARIABLE "WITAN_FILES_KEEP"
+/* From the director, for a job with `always`. */
+#define FENCE_VARIABLE "WITAN_FENCE"
 /* From the director, for a packing job: the directory that it packs in place of running a command. That
  * is JOB.RUN if steps have shared it. Otherwise it is JOB.STEP.NUMBER, and SOURCE_OVERLAY_SUFFIX for an
- * overlay. This grants no access. */
+ * overlay. A sandbox gets that directory, so the worker drops it from any other job. */
 #define SOURCE_VARIABLE       "WITAN_FILES_SOURCE"
 #define SOURCE_OVERLAY_SUFFIX " overlay"
 /* From the CLI: the content of a cached overlay has to be compared with the upload. */

@@ -35,6 +35,22 @@ const char **session_argv(const struct session_spec *spec, int32_t leader,
 	return argv;
 }
 
+const char **session_argv_with_leader(const char *const *argv, int32_t leader)
+{
+	size_t count = 1;
+
+	while (argv[count - 1] != NULL)
+		count++;
+	must(count > PREFIX_COUNT);
+	const char **copy = must_malloc(count * sizeof(*copy) + WORD_SIZE);
+	char *word = (char *)(copy + count);
+
+	snprintf(word, WORD_SIZE, "%d", (int)leader);
+	for (size_t i = 0; i < count; i++)
+		copy[i] = i == LEADER ? word : argv[i];
+	return copy;
+}
+
 int32_t session_argv_leader(struct bytes cmdline)
 {
 	struct bytes words[ID];

@@ -14,5 +14,7 @@
  * `command`; the caller frees it. */
 const char **session_argv(const struct session_spec *spec, int32_t leader,
 			  const char *const *command);
+/* A copy of such a command line with another `leader`. It borrows the other words; the caller frees it. */
+const char **session_argv_with_leader(const char *const *argv, int32_t leader);
 /* The `leader` in such a command line, as /proc/PID/cmdline has it; 0 for any other. */
 int32_t session_argv_leader(struct bytes cmdline);

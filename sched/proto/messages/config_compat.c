@@ -4,7 +4,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "core/base/bytes.h"
+#include "core/base/bytes_ops.h"
+#include "core/base/text.h"
 
 struct setting_span {
 	struct bytes name, value;
@@ -50,4 +51,17 @@ bool config_compat_differs(const char *worker, const char *director, char diff[C
 						BYTES_ARG(theirs.value), BYTES_ARG(ours.value));
 	}
 	return len > 0;
+}
+
+uint32_t config_compat_lease_ms(const char *settings)
+{
+	struct setting_span lease;
+	uint32_t lease_s;
+	char digits[16];
+
+	if (!find_setting(settings, BYTES("lease_s"), &lease) ||
+	    !bytes_to_string(lease.value, digits, sizeof(digits)) ||
+	    text_to_u32(digits, &lease_s) != OK)
+		return 0;
+	return lease_s <= UINT32_MAX / 1000 ? lease_s * 1000 : 0;
 }

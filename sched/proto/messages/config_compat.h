@@ -5,7 +5,11 @@
  * so that versions can be mixed during an upgrade. */
 #pragma once
 
+#include <stdint.h>
+
 #define CONFIG_DIFF_MAX 160u
 
 /* Return whether any setting differs. `diff` receives each such setting with both values, or "". */
 bool config_compat_differs(const char *worker, const char *director, char diff[CONFIG_DIFF_MAX]);
+/* The list's lease_s in milliseconds, or 0 if it has no valid one. */
+uint32_t config_compat_lease_ms(const char *settings);

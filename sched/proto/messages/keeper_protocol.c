@@ -69,7 +69,8 @@ CODEC_TABLE(lease, keeper_message,
 	    FIELD_TYPE,
 	    FIELD_U64(lease.expires_us),
 	    FIELD_U32(lease.lease_ms),
-	    FIELDS_IF_SET(FIELD_U64(lease.terms_from_us), FIELDS_LEASE_TERMS(lease.terms)));
+	    FIELDS_IF_SET(FIELD_U64(lease.terms_from_us), FIELDS_LEASE_TERMS(lease.terms)),
+	    FIELDS_IF_SET(FIELD_U32(lease.terms.own_extension_ms)));
 
 CODEC_TABLE(terms_applied, keeper_message, FIELD_TYPE, FIELD_U64(lease.terms_from_us));
 
@@ -98,7 +99,8 @@ CODEC_TABLE(spawn, keeper_message,
 	    FIELDS_IF_SET(FIELD_BOOL(spawn.is_early)),
 	    FIELDS_IF_SET(FIELD_STR(spawn.label.owner), FIELD_STR(spawn.label.name)),
 	    FIELDS_IF_SET(FIELD_BOOL(spawn.fails_in_shortage)),
-	    FIELDS_IF_SET(FIELD_U64(spawn.spool_max)));
+	    FIELDS_IF_SET(FIELD_U64(spawn.spool_max)),
+	    FIELDS_IF_SET(FIELDS_OWN_LEASE(spawn.own_lease)));
 
 CODEC_TABLE(parts, keeper_message, FIELD_TYPE, FIELDS_ATTEMPT(attempt), FIELD_U32(part_count));
 
@@ -131,7 +133,8 @@ CODEC_TABLE(running, keeper_message,
 	    FIELDS_IF_SET(FIELD_U64(running.started_wall_us)),
 	    FIELDS_IF_SET(FIELD_BOOL(running.command_ended)),
 	    FIELDS_IF_SET(FIELD_U64(running.lease_stop_us)),
-	    FIELDS_IF_SET(FIELD_BOOL(running.is_stuck)));
+	    FIELDS_IF_SET(FIELD_BOOL(running.is_stuck)),
+	    FIELDS_IF_SET(FIELDS_OWN_LEASE(running.own_lease)));
 
 static bool has_launcher_test(const void *message)
 {

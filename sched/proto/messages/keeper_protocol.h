@@ -142,6 +142,7 @@ struct keeper_message {
 			bool fails_in_shortage;
 			uint64_t
 				spool_max; /* for the output of all running attempts; 0: unlimited */
+			struct own_lease own_lease;
 		} spawn;
 		struct {
 			bool force; /* SIGKILL at once */
@@ -160,7 +161,8 @@ struct keeper_message {
 			/* RUNNING: when the lease's end brings SIGTERM; UINT64_MAX: never; 0: not said */
 			uint64_t lease_stop_us;
 			bool is_stuck; /* it has outlived SIGKILL; SPAWNED is repeated for this too */
-		} running;             /* also for SPAWNED */
+			struct own_lease own_lease;
+		} running; /* also for SPAWNED */
 		struct {
 			uint32_t version;
 			uint64_t started_us; /* CLOCK_BOOTTIME at the keeper's start */

@@ -5,7 +5,9 @@
 
 /* The socket's name in the data directory. The keeper also writes keeper.lock, keeper.sock.pid and,
  * unless it has its own systemd unit, keeper.sock.log. */
-#define KEEPER_SOCKET "keeper.sock"
+#define KEEPER_SOCKET            "keeper.sock"
+
+#define KEEPER_PRIVATE_PATHS_MAX 16u
 
 /* All strings are borrowed. */
 struct keeper_start_options {
@@ -17,6 +19,8 @@ struct keeper_start_options {
 	/* The systemd socket that activates the keeper. If NULL, "" or unreachable, the agent
 	 * starts it directly. */
 	const char *service;
+	/* What a sandbox must not show, wherever it is. Any may be NULL or "". */
+	const char *private_paths[KEEPER_PRIVATE_PATHS_MAX];
 	/* Requests to `service` since a keeper last answered; the caller resets it then. */
 	unsigned unanswered;
 	bool may_replace; /* as in KEEPER_LIST */

@@ -26,8 +26,10 @@ struct lease_terms {
 	uint64_t extension_serial;
 	/* For the listed attempts. 0 with a serial ends the extension of all attempts. */
 	uint32_t extension_ms;
+	uint32_t own_extension_ms; /* in its place, for those with their own lease (own_lease.h) */
 };
 
+/* Messages have `own_extension_ms` in a later group. */
 #define FIELDS_LEASE_TERMS(member)                                                                 \
 	FIELD_BIN(member.graces, ATTEMPT_GRACES_BYTES), FIELD_U64(member.extension_serial),        \
 		FIELD_U32(member.extension_ms)

@@ -22,9 +22,14 @@ enum self_test_result {
 #define SELF_TEST_NO_ACCOUNTS  "cannot run jobs as their submitters"
 
 /* The `isolation` column of a status. */
-#define ISOLATION_ON     "on"
+#define ISOLATION_ON     "on" /* no job that needs it runs without it */
 #define ISOLATION_OFF    "off"
-#define ISOLATION_FAILED "failed" /* required but impossible, so no job starts */
+#define ISOLATION_FAILED "failed" /* all jobs need it, but it is impossible, so none starts */
+
+/* The `other_users` column of a status: what happens to jobs that are not the node's user's. */
+#define OTHER_USERS_ISOLATED "isolated" /* and the user's own jobs are not */
+#define OTHER_USERS_REFUSED  "refused"
+#define OTHER_USERS_ALIKE    "alike" /* all jobs are treated the same */
 
 struct self_test {
 	enum self_test_result result;

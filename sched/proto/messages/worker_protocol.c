@@ -34,7 +34,12 @@ CODEC_TABLE(attach_request, attach_request,
 	    FIELDS_IF_SET(FIELD_BOOL(joins_drained), FIELD_STR(name)),
 	    FIELDS_IF_SET(FIELDS_UNCOUNTED_RESULTS(result_room)),
 	    FIELDS_IF_SET(FIELD_BOOL(holds_nothing)),
-	    FIELDS_IF_SET(FIELDS_FREE_SPACE(result_room)));
+	    FIELDS_IF_SET(FIELDS_FREE_SPACE(result_room)),
+	    FIELDS_IF_SET(FIELD_STR(own_jobs_only.cause),
+			  FIELD_U32(own_jobs_only.user.uid),
+			  FIELD_STR(own_jobs_only.user.account),
+			  FIELD_STR(own_jobs_only.user.login),
+			  FIELD_BOOL(own_jobs_only.user.shares_key)));
 
 enum err attach_request_encode(const struct attach_request *request, struct buffer *out)
 {
@@ -60,7 +65,8 @@ CODEC(attach_response,
       FIELDS_IF_SET(FIELD_BOOL(has_no_attempts)),
       FIELDS_IF_SET(FIELD_BOOL(checks_results)),
       FIELDS_IF_SET(FIELD_BOOL(knows_joins_drained)),
-      FIELDS_IF_SET(FIELD_BOOL(knows_data_loss)));
+      FIELDS_IF_SET(FIELD_BOOL(knows_data_loss)),
+      FIELDS_IF_SET(FIELD_TEXT(policy, POLICY_TEXT_MAX)));
 
 /* With options, the command travels among them. See exec_options.h. */
 static void pack_command(struct pack *p, const struct assignment *assignment)
@@ -102,6 +108,10 @@ CODEC_ADAPTERS(options, struct assignment, exec_options_encode(p, &value->option
 	       unpack_options(u, value));
 CODEC_TYPE(resource_set, struct resource_set, resource_set_encode, resource_set_decode);
 
+#define FIELDS_AUTHOR(member)                                                                      \
+	FIELD_BOOL(member.is_known), FIELD_U32(member.uid), FIELD_STR(member.login),               \
+		FIELD_STR(member.account)
+
 CODEC_CHECKED(assignment, check_assignment,
 	      FIELDS_FENCE(fence),
 	      FIELDS_ATTEMPT(attempt),
@@ -124,7 +134,9 @@ CODEC_CHECKED(assignment, check_assignment,
 	      FIELDS_IF_SET(FIELD_BOOL(is_admin_exec)),
 	      FIELDS_IF_SET(FIELD_STR(name)),
 	      FIELDS_IF_SET(FIELD_U32(optional_downloads)),
-	      FIELDS_IF_SET(FIELD_BOOL(requeues_shortages)));
+	      FIELDS_IF_SET(FIELD_BOOL(requeues_shortages)),
+	      FIELDS_IF_SET(FIELDS_AUTHOR(authors.submitter), FIELDS_AUTHOR(authors.writer)),
+	      FIELDS_IF_SET(FIELDS_OWN_LEASE(own_lease)));
 
 CODEC_TABLE(launch_description, assignment,
 	    FIELDS_ATTEMPT(attempt),
@@ -135,7 +147,8 @@ CODEC_TABLE(launch_description, assignment,
 	    FIELD_BOOL(creates_workdir),
 	    FIELD_OF_MESSAGE(options),
 	    FIELD_CUSTOM(resources, resource_set),
-	    FIELDS_IF_SET(FIELD_U32(optional_downloads)));
+	    FIELDS_IF_SET(FIELD_U32(optional_downloads)),
+	    FIELDS_IF_SET(FIELDS_OWN_LEASE(own_lease)));
 CODEC_ENCODER(launch_description, assignment);
 CODEC_DECODER(launch_description, assignment, check_assignment);
 
@@ -210,7 +223,8 @@ CODEC(lease_grant,
       FIELDS_OPTIONAL(FIELD_BOOL(wants_load)),
       FIELDS_IF_SET(FIELDS_LEASE_TERMS(terms)),
       FIELDS_IF_SET(FIELD_BOOL(may_leave)),
-      FIELDS_IF_SET(FIELD_U64(wall_us)));
+      FIELDS_IF_SET(FIELD_U64(wall_us)),
+      FIELDS_IF_SET(FIELD_U32(terms.own_extension_ms)));
 
 static enum err derive_kill_reason(struct kill_request *request)
 {

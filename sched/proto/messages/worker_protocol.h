@@ -28,7 +28,9 @@
 #include "sched/proto/end_reason.h"
 #include "sched/proto/exec/exec_options.h"
 #include "sched/proto/messages/config_compat.h"
+#include "sched/proto/messages/job_authors.h"
 #include "sched/proto/messages/lease_terms.h"
+#include "sched/proto/messages/own_lease.h"
 #include "sched/proto/messages/self_test.h"
 #include "sched/proto/resources.h"
 #include "sched/proto/results/output_gaps.h"
@@ -57,6 +59,12 @@ enum held_state {
 struct held_attempt {
 	struct attempt attempt;
 	enum held_state state;
+};
+
+/* A worker cannot isolate jobs, and so takes only those of its own user. */
+struct own_jobs_only {
+	char cause[SELF_TEST_DETAIL_MAX]; /* "" if it takes everyone's jobs, or nobody's */
+	struct node_user user;
 };
 
 struct attach_request {
@@ -89,6 +97,7 @@ struct attach_request {
 	bool holds_nothing;          /* see struct result_checks */
 	bool joins_drained;          /* if this request registers it, it is to be drained */
 	char name[NAME_MAX_LEN + 1]; /* in case gossip has not told it yet */
+	struct own_jobs_only own_jobs_only;
 };
 
 struct attach_response {
@@ -104,6 +113,7 @@ struct attach_response {
 	/* UPGRADE_FROM(0.6.0): always true. Only its workers read these three. */
 	bool moves_results, checks_results, knows_joins_drained;
 	bool knows_data_loss; /* UPGRADE_FROM(0.6.0): false only from its director */
+	struct bytes policy;  /* as in core/config/policy.h; empty while the store has none */
 };
 
 struct assignment {
@@ -132,6 +142,8 @@ struct assignment {
 	char name[NAME_MAX_LEN + 1]; /* the job's, for the log */
 	uint32_t optional_downloads; /* see job_files_required() */
 	bool requeues_shortages;     /* UPGRADE_FROM(0.6.0): false only below SCHEMA_SHORTAGES */
+	struct job_authors authors;  /* they decide whether the job is isolated */
+	struct own_lease own_lease;
 };
 
 enum report_kind {

@@ -35,6 +35,14 @@ bool held_results_have_inputs(const struct held_results *results)
 	return false;
 }
 
+bool held_results_have_stored_files(const struct held_results *results)
+{
+	for (size_t i = 0; i < held_results_count(results); i++)
+		if (held_results_state(results, i) == MOVE_NO_SCHEDULER)
+			return true;
+	return held_results_have_inputs(results);
+}
+
 static bool is_moving(const void *message)
 {
 	return ((const struct held_results *)message)->is_moving;

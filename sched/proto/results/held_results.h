@@ -64,6 +64,8 @@ uint32_t held_results_state(const struct held_results *results, size_t index);
 bool held_results_are_pending(const struct held_results *results);
 /* Whether some of the files are no results. */
 bool held_results_have_inputs(const struct held_results *results);
+/* Whether any is a scheduler's file. If that is down, it is only known that no other has the file. */
+bool held_results_have_stored_files(const struct held_results *results);
 MUST_USE enum err held_results_encode(const struct held_results *results, struct buffer *out);
 MUST_USE enum err held_results_decode(struct bytes body, struct held_results *out);
 

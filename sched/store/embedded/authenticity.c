@@ -11,7 +11,9 @@ const uint8_t *authenticity_key(const struct embedded_store *s)
 {
 	const struct credentials *credentials = s->cfg.credentials;
 
-	return credentials != NULL && credentials_has_ca_secret(credentials)
+	/* A spare has the key, but as a witness it cannot read what it would verify. */
+	return embedded_is_scheduler(s) && credentials != NULL &&
+			       credentials_has_ca_secret(credentials)
 		       ? credentials->ca_secret
 		       : NULL;
 }

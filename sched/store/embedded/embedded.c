@@ -46,6 +46,7 @@ static void init(struct embedded_store *s, const struct embedded_config *cfg, ui
 	s->cfg = *cfg;
 	fill_defaults(&s->cfg);
 	s->now_us = now_us;
+	s->opened_us = now_us;
 	rng_init(&s->rng, cfg->seed);
 	wal_init(&s->wal);
 	raft_cfg.witness = !embedded_is_scheduler(s);
@@ -198,8 +199,11 @@ static void handle_frame(struct embedded_store *s, const struct event *event, st
 	if (damage_handle_invitation(s, &msg, outbox))
 		return;
 	if (msg.kind >= RAFT_GENERATION) {
-		if (generation_sync_step(s, from, &msg, outbox) && msg.kind == RAFT_PROBE_RESPONSE)
+		if (generation_sync_step(s, from, &msg, outbox) &&
+		    msg.kind == RAFT_PROBE_RESPONSE) {
+			survey_handle_response(s, from, &msg);
 			quorum_recovery_handle_probe_response(s, from, &msg);
+		}
 		return;
 	}
 	if (is_from_other_generation(s, &msg)) {
@@ -311,13 +315,20 @@ static void handle_disk(struct embedded_store *s, const struct event *event, str
 static bool is_relevant(const struct embedded_store *s, const struct node_info *info)
 {
 	/* Room stays for those that `witnesses` lists. */
-	const bool may_be_promoted = role_orders_are_possible(s) &&
+	const bool may_be_promoted = !trust_has_ca(s->raft.cfg.trust) &&
 				     s->known_nodes.count < WORKERS_KNOWN_MAX - STORE_REPLICAS_MAX;
 	const bool may_serve = may_be_promoted || witness_list_allows(&s->witnesses, info->id);
 
-	return (info->roles & ROLE_SCHEDULER) != 0 || ((info->roles & ROLE_WORKER) && may_serve) ||
+	return node_info_may_schedule(info) || ((info->roles & ROLE_WORKER) && may_serve) ||
 	       voters_find_node(&s->raft.voters, info->id) != VOTERS_NONE ||
 	       known_nodes_find_const(&s->known_nodes, info->id) != NULL;
+}
+
+void embedded_set_witnesses(struct embedded_store *s, const char *text)
+{
+	char error[200];
+
+	must_ok(witness_list_parse(text, &s->witnesses, error));
 }
 
 static void handle_notification(struct embedded_store *s, const struct notification *notification,
@@ -435,6 +446,7 @@ static void op_turn(struct store *store, uint64_t now_us, uint64_t wall_us, stru
 	quorum_recovery_turn(s, outbox);
 	if (quarantine_in_progress(s))
 		return;
+	survey_turn(s, outbox);
 	join_turn(s, outbox);
 	role_choice_turn(s, outbox);
 	compaction_turn(s, outbox);
@@ -459,6 +471,7 @@ static uint64_t op_deadline_us(const struct store *store)
 	uint64_t deadline_us = min_u64(join_deadline_us(s), compaction_deadline_us(s));
 	deadline_us = min_u64(deadline_us, min_u64(generation_sync_deadline_us(s),
 						   quorum_recovery_deadline_us(s)));
+	deadline_us = min_u64(deadline_us, survey_deadline_us(s));
 	deadline_us = min_u64(deadline_us, leave_deadline_us(s));
 	deadline_us = min_u64(deadline_us, damage_deadline_us(s));
 	deadline_us = min_u64(deadline_us, snapshot_transfer_deadline_us(s));

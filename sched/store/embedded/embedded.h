@@ -24,6 +24,9 @@
  * store has had a replica, and the second that its automatic role has become worker. */
 #define FOUNDED_MARKER_FILE "store-born"
 #define WORKER_MARKER_FILE  "store-worker"
+/* Ends the name of a replica that was set aside with acknowledged entries which the cluster may lack. */
+#define DROPPED_DIR_SUFFIX  "-dropped"
+#define DROPPED_DIR_PATTERN "store-aside-*" DROPPED_DIR_SUFFIX
 
 struct credentials;
 struct embedded_store;
@@ -35,6 +38,23 @@ enum damage_policy {
 	DAMAGE_KEEP_PREFIX, /* load the valid prefix; the store must not be run */
 };
 
+/* What admins have arranged for a worker. */
+enum service_state {
+	SERVICE_NORMAL,
+	SERVICE_MAINTENANCE, /* it is in a window, or will be rebooted */
+	SERVICE_DRAINED,     /* or disabled, or incompatible */
+	SERVICE_AWAITED,     /* a stopped director whose role is held for it */
+};
+
+/* What the node's other cores know. Each function is optional. */
+struct embedded_host {
+	bool (*is_unhealthy)(void *context);
+	/* The store of the last director that the node's worker has followed, or none. */
+	struct id (*followed_store)(void *context);
+	enum service_state (*service_state)(void *context, struct id node);
+	void *context;
+};
+
 struct embedded_config {
 	struct id self;
 	/* Bit set of roles. Without ROLE_SCHEDULER the node can only be a witness. */
@@ -43,6 +63,7 @@ struct embedded_config {
 	/* This many empty schedulers create a store together. 0 disables that. */
 	uint32_t bootstrap_expect;
 	bool automatic_role; /* see role_choice.c */
+	bool is_spare; /* with an automatic role: it may hold a scheduler's keys as a worker */
 	bool declines_roles; /* with an automatic role: it wants neither to schedule nor to vote */
 	/* With an automatic role: a majority of this many creates a store. 0: only join one. */
 	uint32_t expected_machines;
@@ -55,7 +76,9 @@ struct embedded_config {
 	uint64_t seed;                 /* from the kernel's entropy */
 	/* Borrowed like `keyring`; both may change between steps. NULL means shared-key mode. */
 	const struct credentials *credentials;
-	const char *witnesses; /* the setting (witness_list.h); read only by embedded_open */
+	/* The setting (core/config/witness_list.h); read only by embedded_open. */
+	const char *witnesses;
+	struct embedded_host host;
 
 	/* For the remaining fields, 0 selects the default in parentheses. */
 	uint32_t heartbeat_ms;       /* (50) */
@@ -81,6 +104,9 @@ struct store *embedded_as_store(struct embedded_store *s);
 
 /* True on the leader if `node` votes, and the other responsive voters are not a quorum. */
 bool embedded_quorum_depends_on(const struct embedded_store *s, struct id node);
+/* After a leave has timed out: true if a majority of the voters runs, a scheduler stays, and this node
+ * can ask to be removed. */
+bool embedded_should_retry_leave(const struct embedded_store *s);
 /* Without a quorum, on a director whose standbys have all stopped and include `name`: propose that
  * they lose their votes. True once the proposal is on disk, so repeat the call until then. */
 bool embedded_remove_stopped(struct embedded_store *s, const char *name, struct outbox *outbox);
@@ -91,6 +117,8 @@ bool embedded_is_role_undecided(const struct embedded_store *s);
 bool embedded_has_become_worker(const struct embedded_store *s);
 /* True if this worker must now restart as a scheduler, although WORKER_MARKER_FILE still exists. */
 bool embedded_is_promoted(const struct embedded_store *s);
+/* `text` must be valid. Afterwards, notify the store of every member again. */
+void embedded_set_witnesses(struct embedded_store *s, const char *text);
 /* While this is false, the node refuses orders to change its role. It is true at first. */
 void embedded_allow_role_changes(struct embedded_store *s, bool is_allowed);
 /* Since when the leader has been asking this scheduler to become a worker, or 0. */
@@ -100,9 +128,13 @@ void embedded_accept_demotion(struct embedded_store *s);
 
 /* What keeps this agent from founding the cluster, or "". */
 const char *embedded_founding_status(const struct embedded_store *s);
+/* Whether the node has told this leader that it would obey an order to become a scheduler. */
+bool embedded_may_call_up(const struct embedded_store *s, struct id node);
 /* False in secure mode, where a certificate has fixed the role. */
 bool embedded_has_automatic_role(const struct embedded_store *s);
 
+/* True if the map has everything that a live leader has last reported as committed. */
+bool embedded_is_current(const struct embedded_store *s);
 /* Why this node does not use its replica; "" if that is not damaged. */
 const char *embedded_damage(const struct embedded_store *s);
 /* The directory to which this node has moved a replica since it started, or "". */

@@ -72,14 +72,6 @@ struct id embedded_generation_id(const struct embedded_store *s)
 	return embedded_generation(s)->id;
 }
 
-bool embedded_is_retired(const struct embedded_store *s, struct id store)
-{
-	const struct generation *own = embedded_generation(s);
-
-	return !id_is_none(store) && !id_equal(own->store, store) &&
-	       generation_has_ancestor(own, store);
-}
-
 bool embedded_is_diverged(const struct embedded_store *s, const struct embedded_identity *theirs)
 {
 	const struct generation *own = embedded_generation(s);
@@ -203,8 +195,6 @@ static void record_rival(struct embedded_store *s, const struct peer *from,
 static void handle_descendant(struct embedded_store *s, const struct generation *gen,
 			      struct outbox *outbox)
 {
-	char reason[256];
-
 	set_latest(s, gen, outbox);
 	if (!wal_exists(&s->wal))
 		return;
@@ -217,8 +207,7 @@ static void handle_descendant(struct embedded_store *s, const struct generation 
 		bootstrap_discard_wal(s, outbox);
 		return;
 	}
-	snprintf(reason, sizeof(reason), "superseded by generation %s", generation_text(gen).s);
-	quarantine_begin(s, reason, outbox);
+	quarantine_supersede(s, gen, outbox);
 }
 
 static void handle_generation(struct embedded_store *s, const struct peer *from,
@@ -260,7 +249,12 @@ static void send_probe_response(struct embedded_store *s, const struct peer *to,
 {
 	struct raft_message msg = {.kind = RAFT_PROBE_RESPONSE};
 	const struct raft *r = &s->raft;
+	const struct voters *reported = survey_voters(s);
+	AUTO_BUFFER voters = BUFFER_INIT(FRAME_MAX);
 
+	if (r->voters.count > 0)
+		must_ok(voters_encode(&r->voters, &voters));
+	msg.probe_response.voters = buffer_bytes(&voters);
 	msg.probe_response.token = probe->probe.token;
 	msg.probe_response.last_index = log_last_index(&r->log);
 	msg.probe_response.last_term = log_last_term(&r->log);
@@ -270,8 +264,8 @@ static void send_probe_response(struct embedded_store *s, const struct peer *to,
 	if (probe->probe.token == probe->nonce &&
 	    !clone_is_boot_recorded(s, probe->from, probe->boot, probe->nonce))
 		msg.probe_response.has_leader = false;
-	for (uint32_t i = 0; i < r->voters.count; i++) {
-		struct id node = r->voters.members[i].node;
+	for (uint32_t i = 0; i < reported->count; i++) {
+		struct id node = reported->members[i].node;
 
 		if (embedded_sees_alive(s, node))
 			msg.probe_response.alive[msg.probe_response.count++] = node;

@@ -15,6 +15,7 @@ bool hello_declines_replica(const struct embedded_store *s)
 static struct raft_message make_hello(const struct embedded_store *s, enum raft_message_kind kind)
 {
 	const struct raft *r = &s->raft;
+	const struct embedded_host *host = &s->cfg.host;
 	struct raft_message msg = {.kind = kind};
 
 	msg.hello.replica = embedded_is_empty(s)       ? REPLICA_EMPTY
@@ -29,6 +30,10 @@ static struct raft_message make_hello(const struct embedded_store *s, enum raft_
 	msg.hello.expected_machines = embedded_expected_machines(s);
 	msg.hello.is_agent = embedded_has_automatic_role(s);
 	msg.hello.declines = s->cfg.declines_roles;
+	if (!embedded_is_scheduler(s)) {
+		msg.hello.is_unhealthy = host->is_unhealthy && host->is_unhealthy(host->context);
+		msg.hello.uptime_s = (uint32_t)((s->now_us - s->opened_us) / SECOND_US);
+	}
 	return msg;
 }
 
@@ -50,6 +55,7 @@ void hello_send(struct embedded_store *s, struct known_node *known, struct outbo
 	struct raft_message msg = make_hello(s, RAFT_HELLO);
 	struct peer to = raft_peer(&s->raft, known->node);
 
+	known->is_invited = msg.hello.is_leader;
 	msg.hello.is_leader = msg.hello.is_leader && hello_may_offer(s, known);
 	if (msg.hello.is_leader)
 		msg.hello.offer = role_offer_for(s, known);
@@ -91,6 +97,15 @@ void hello_refuse_order(struct embedded_store *s, const struct peer *to, struct 
 	/* A voter id must be durable before a leader learns it. */
 	if (embedded_is_empty(s) || s->boot_synced)
 		embedded_send(s, to, &msg, outbox);
+}
+
+void hello_refuse_invitation(struct embedded_store *s, const struct peer *to, struct id own_store,
+			     struct outbox *outbox)
+{
+	struct raft_message msg = make_hello(s, RAFT_HELLO_RESPONSE);
+
+	msg.store = own_store;
+	embedded_send(s, to, &msg, outbox);
 }
 
 void hello_send_response(struct embedded_store *s, const struct peer *to, struct outbox *outbox)

@@ -31,5 +31,8 @@ void hello_send_query(struct embedded_store *s, const struct known_node *known,
 void hello_send_order(struct embedded_store *s, const struct known_node *known,
 		      enum raft_role_offer role, struct outbox *outbox);
 void hello_refuse_order(struct embedded_store *s, const struct peer *to, struct outbox *outbox);
+/* From an empty worker that belongs to another store. */
+void hello_refuse_invitation(struct embedded_store *s, const struct peer *to, struct id own_store,
+			     struct outbox *outbox);
 /* True on a worker that does not become a witness. */
 bool hello_declines_replica(const struct embedded_store *s);

@@ -6,6 +6,9 @@
 #include "core/base/bytes_ops.h"
 #include "core/proto/node_info.h"
 
+/* The leaders of two stores invite each other's schedulers in every round. */
+#define FOREIGN_SILENCE_US (20 * HELLO_INTERVAL_US)
+
 bool embedded_is_scheduler(const struct embedded_store *s)
 {
 	return (s->cfg.roles & ROLE_SCHEDULER) != 0;
@@ -80,6 +83,32 @@ struct epoch embedded_epoch(const struct embedded_store *s)
 const struct generation *embedded_generation(const struct embedded_store *s)
 {
 	return wal_exists(&s->wal) ? &s->wal.generation : &s->generations.latest;
+}
+
+bool embedded_is_retired(const struct embedded_store *s, struct id store)
+{
+	const struct generation *own = embedded_generation(s);
+
+	return !id_is_none(store) && !id_equal(own->store, store) &&
+	       generation_has_ancestor(own, store);
+}
+
+bool embedded_sees_other_store(const struct embedded_store *s, struct id *node)
+{
+	const struct join_state *join = &s->join;
+
+	*node = join->foreign_node;
+	return !id_is_none(join->foreign_store) &&
+	       s->now_us < join->foreign_seen_us + FOREIGN_SILENCE_US && !embedded_is_empty(s) &&
+	       !id_equal(join->foreign_store, s->wal.store) &&
+	       !embedded_is_retired(s, join->foreign_store);
+}
+
+bool embedded_sees_split_brain(const struct embedded_store *s)
+{
+	struct id node;
+
+	return s->wal.rival.number > 0 || embedded_sees_other_store(s, &node);
 }
 
 bool embedded_sees_alive(const struct embedded_store *s, struct id node)
@@ -165,4 +194,12 @@ void embedded_fail(struct embedded_store *s, enum err err, const char *reason,
 		   err_text(err));
 	embedded_notify_fault(err, reason, outbox);
 	outbox_exit(outbox, EXIT_FAILURE);
+}
+
+const struct vote_release *embedded_find_release(const struct embedded_store *s, struct id node)
+{
+	for (uint32_t i = 0; i < s->leave.count; i++)
+		if (id_equal(s->leave.releases[i].node, node))
+			return &s->leave.releases[i];
+	return NULL;
 }

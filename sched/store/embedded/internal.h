@@ -2,6 +2,7 @@
  * this folder and its tests. */
 #pragma once
 
+#include "core/config/witness_list.h"
 #include "sched/state/batch.h"
 #include "sched/state/schema_version.h"
 #include "sched/store/backend.h"
@@ -24,8 +25,8 @@
 #include "sched/store/embedded/snapshot_transfer.h"
 #include "sched/store/embedded/standby.h"
 #include "sched/store/embedded/status.h"
+#include "sched/store/embedded/survey.h"
 #include "sched/store/embedded/wal_readback.h"
-#include "sched/store/embedded/witness_list.h"
 #include "sched/store/raft/known_nodes.h"
 #include "sched/store/raft/raft.h"
 
@@ -35,6 +36,7 @@ struct embedded_store {
 	struct rng rng;
 	uint64_t now_us;
 	uint64_t wall_us;
+	uint64_t opened_us;
 
 	struct known_nodes known_nodes;
 	struct witness_list witnesses;
@@ -80,6 +82,7 @@ struct embedded_store {
 	struct snapshot_receive incoming;
 	struct generation_sync generations;
 	struct quorum_recovery recovery;
+	struct survey survey;
 	struct quarantine_state quarantine;
 	struct damage_state damage;
 	struct clone_detector clones;
@@ -114,6 +117,8 @@ bool embedded_is_serving(const struct embedded_store *s);
 struct epoch embedded_epoch(const struct embedded_store *s);
 /* The WAL's generation or, without a WAL, the latest one known (number 0 if none). */
 const struct generation *embedded_generation(const struct embedded_store *s);
+/* True while this node knows of a rival generation, or hears from a second store. */
+bool embedded_sees_split_brain(const struct embedded_store *s);
 /* True if any gossip view has `node` as alive or suspect. */
 bool embedded_sees_alive(const struct embedded_store *s, struct id node);
 /* True if `set` has a healthy scheduler on another node than `except`. Leader only. */
@@ -121,6 +126,8 @@ bool embedded_has_successor(const struct embedded_store *s, const struct voters 
 			    struct id except, bool voters_only);
 /* When contact with a quorum was lost. 0 if there is a recent leader, or no replica here. */
 uint64_t embedded_quorum_lost_us(const struct embedded_store *s);
+/* The release in progress for `node`, or NULL. */
+const struct vote_release *embedded_find_release(const struct embedded_store *s, struct id node);
 
 /* A unique nonzero token, so that a stale completion never matches a newer operation. */
 uint64_t embedded_new_disk_token(struct embedded_store *s);

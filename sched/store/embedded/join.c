@@ -6,27 +6,35 @@
 #include "core/proto/rpc.h"
 #include "sched/store/embedded/internal.h"
 
-/* The leaders of two stores invite each other's schedulers in every round. */
-#define FOREIGN_SILENCE_US (20 * HELLO_INTERVAL_US)
+/* For so long the leader passes over a worker of another store. Then it may have changed stores. */
+#define FOREIGN_WORKER_PAUSE_US (10 * HELLO_INTERVAL_US)
 
-bool embedded_sees_other_store(const struct embedded_store *s, struct id *node)
+/* Without a replica, a worker belongs to the store that it works for, or else to the one that gave
+ * it its role. */
+static struct id store_of_worker(const struct embedded_store *s)
 {
-	const struct join_state *join = &s->join;
+	const struct embedded_host *host = &s->cfg.host;
+	const struct id own = host->followed_store ? host->followed_store(host->context) : id_none;
 
-	*node = join->foreign_node;
-	return !id_is_none(join->foreign_store) &&
-	       s->now_us < join->foreign_seen_us + FOREIGN_SILENCE_US && !embedded_is_empty(s) &&
-	       !id_equal(join->foreign_store, s->wal.store) &&
-	       !embedded_is_retired(s, join->foreign_store);
+	return id_is_none(own) ? s->bootstrap.marked_store : own;
 }
 
-static void report_foreign_store(struct embedded_store *s, const struct peer *from,
+static bool belongs_to_other_store(const struct embedded_store *s, struct id store)
+{
+	if (!embedded_is_empty(s) && !embedded_is_blank(s))
+		return !id_equal(store, s->wal.store);
+	if (embedded_is_scheduler(s))
+		return false;
+	const struct id own = store_of_worker(s);
+
+	return !id_is_none(own) && !id_equal(own, store) && !embedded_is_retired(s, own);
+}
+
+/* Lets an operator retire the sender's store. */
+static void record_foreign_store(struct embedded_store *s, const struct peer *from,
 				 const struct raft_message *msg, struct outbox *outbox)
 {
 	s->rejected++;
-	s->join.foreign_store = msg->store;
-	s->join.foreign_node = from->id;
-	s->join.foreign_seen_us = s->now_us;
 	if (msg->generation_tag == 1)
 		s->generations.foreign = generation_first(msg->store);
 	generation_sync_handle_mismatch(s, from, msg, outbox);
@@ -38,6 +46,15 @@ static void report_foreign_store(struct embedded_store *s, const struct peer *fr
 		"found two stores in one cluster: ours=%s theirs=%s at=%s; they cannot be merged: "
 		"compare them with `witan store`, then retire one with `witan store retire`",
 		id_text(s->wal.store).s, id_text(msg->store).s, id_text(from->id).s);
+}
+
+static void report_split_brain(struct embedded_store *s, const struct peer *from,
+			       const struct raft_message *msg, struct outbox *outbox)
+{
+	s->join.foreign_store = msg->store;
+	s->join.foreign_node = from->id;
+	s->join.foreign_seen_us = s->now_us;
+	record_foreign_store(s, from, msg, outbox);
 }
 
 /* Exit, and return true, if the leader's state has a schema that this node cannot read. A worker
@@ -84,10 +101,7 @@ static bool join_offered_store(struct embedded_store *s, const struct peer *from
 static void handle_order(struct embedded_store *s, const struct peer *from,
 			 const struct raft_message *msg, struct outbox *outbox)
 {
-	const bool is_foreign = !embedded_is_empty(s) && !embedded_is_blank(s) &&
-				!id_equal(msg->store, s->wal.store);
-
-	if (is_foreign || !role_choice_obey(s, msg->hello.offer, outbox))
+	if (belongs_to_other_store(s, msg->store) || !role_choice_obey(s, msg->hello.offer, outbox))
 		hello_refuse_order(s, from, outbox);
 }
 
@@ -106,13 +120,20 @@ static void handle_hello(struct embedded_store *s, const struct peer *from,
 		handle_order(s, from, msg, outbox);
 		return;
 	}
+	if (offered && embedded_is_empty(s) && belongs_to_other_store(s, msg->store)) {
+		hello_refuse_invitation(s, from, store_of_worker(s), outbox);
+		return;
+	}
+	/* One that has a replica reports the other store below. */
+	if (embedded_is_blank(s))
+		offered = offered && !belongs_to_other_store(s, msg->store);
 	if (clone_detect_rollback(s, from, msg, outbox) ||
 	    (offered && exit_if_schema_unsupported(s, msg, outbox)))
 		return;
 	if (offered && !embedded_is_empty(s) && !id_equal(msg->store, s->wal.store)) {
 		if (!embedded_is_blank(s) || embedded_has_proposal(s)) {
 			if (!embedded_has_proposal(s))
-				report_foreign_store(s, from, msg, outbox);
+				report_split_brain(s, from, msg, outbox);
 			hello_send_response(s, from, outbox);
 			return;
 		}
@@ -144,18 +165,29 @@ static void handle_hello_response(struct embedded_store *s, const struct peer *f
 	known->empty = msg->hello.replica == REPLICA_EMPTY;
 	known->nonce = msg->nonce;
 	known->expected_machines = msg->hello.expected_machines;
+	known->is_unhealthy = msg->hello.is_unhealthy;
+	known->uptime_s = msg->hello.uptime_s;
 	known->schema_version = msg->hello.supported_schema;
+	if (!id_is_none(msg->store) && !id_equal(msg->store, s->wal.store))
+		known->foreign_until_us = s->now_us + FOREIGN_WORKER_PAUSE_US;
 	role_orders_observe(s, known, msg);
-	if (offer_withheld && raft_is_established_leader(&s->raft) && hello_may_offer(s, known))
+	/* An invitation costs a worker a log file, which one with a fixed role may never need. */
+	if (offer_withheld && (known->is_invited || known->role.is_agent) &&
+	    raft_is_established_leader(&s->raft) && hello_may_offer(s, known))
 		hello_send(s, known, outbox);
 	if (embedded_is_empty(s) || known->empty)
 		return;
 	if (id_equal(msg->store, s->wal.store)) {
 		known->voter = msg->from;
 		clone_handle_hello_response(s, from, msg, outbox);
-	} else if (msg->hello.replica == REPLICA_PRESENT && !embedded_is_blank(s)) {
-		report_foreign_store(s, from, msg, outbox);
+		return;
 	}
+	if (msg->hello.replica != REPLICA_PRESENT || embedded_is_blank(s))
+		return;
+	if (msg->hello.scheduler)
+		report_split_brain(s, from, msg, outbox);
+	else if (!embedded_sees_split_brain(s)) /* a worker's replica may have outlived its store */
+		record_foreign_store(s, from, msg, outbox);
 }
 
 void join_step(struct embedded_store *s, const struct peer *from, const struct raft_message *msg,

@@ -23,14 +23,6 @@ bool leave_keeps_voter_count(const struct embedded_store *s)
 	return !s->cfg.shrink_on_stop && voters_voting_count(&s->raft.voters) >= 3;
 }
 
-const struct vote_release *leave_find(const struct embedded_store *s, struct id node)
-{
-	for (uint32_t i = 0; i < s->leave.count; i++)
-		if (id_equal(s->leave.releases[i].node, node))
-			return &s->leave.releases[i];
-	return NULL;
-}
-
 static struct vote_release *find_or_add(struct embedded_store *s, struct id node)
 {
 	for (uint32_t i = 0; i < s->leave.count; i++)
@@ -176,6 +168,39 @@ bool embedded_quorum_depends_on(const struct embedded_store *s, struct id node)
 	return raft_is_leader(&s->raft) && is_voter(s, node) && is_needed_for_quorum(s, node, true);
 }
 
+static bool sees_majority_alive(const struct embedded_store *s)
+{
+	const struct voters *set = survey_voters(s);
+	bool is_alive[STORE_REPLICAS_MAX];
+
+	for (uint32_t i = 0; i < set->count; i++)
+		is_alive[i] = id_equal(set->members[i].node, s->cfg.self) ||
+			      embedded_sees_alive(s, set->members[i].node);
+	return voters_have_quorum(set, is_alive);
+}
+
+static bool sees_scheduler_that_stays(const struct embedded_store *s)
+{
+	for (uint32_t i = 0; i < s->known_nodes.count; i++) {
+		const struct known_node *known = &s->known_nodes.nodes[i];
+
+		if (known_node_is_scheduler(known) && !known->leaving &&
+		    !id_equal(known->node, s->cfg.self) && embedded_sees_alive(s, known->node))
+			return true;
+	}
+	return false;
+}
+
+bool embedded_should_retry_leave(const struct embedded_store *s)
+{
+	/* Its requests may reach no leader, because it knows only the members of that time. */
+	const bool was_dismissed =
+		survey_is_outdated(s) && !voters_has_vote(survey_voters(s), s->wal.voter);
+
+	return s->boot_synced && !was_dismissed && sees_scheduler_that_stays(s) &&
+	       sees_majority_alive(s);
+}
+
 /* True for a stop that no leader can act on, because there is no other member or no quorum. */
 static bool is_hopeless_stop(const struct embedded_store *s, const struct vote_release *release)
 {
@@ -294,7 +319,7 @@ static void handle_leave(struct embedded_store *s, const struct peer *from,
 static void handle_leave_response(struct embedded_store *s, const struct raft_message *msg,
 				  struct outbox *outbox)
 {
-	const struct vote_release *own = leave_find(s, s->cfg.self);
+	const struct vote_release *own = embedded_find_release(s, s->cfg.self);
 
 	if (own == NULL || !own->announced || msg->term < raft_term(&s->raft))
 		return;

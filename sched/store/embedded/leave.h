@@ -34,5 +34,3 @@ void leave_step(struct embedded_store *s, const struct peer *from, const struct 
 		struct outbox *outbox);
 void leave_turn(struct embedded_store *s, struct outbox *outbox);
 uint64_t leave_deadline_us(const struct embedded_store *s);
-/* The release in progress for `node`, or NULL. */
-const struct vote_release *leave_find(const struct embedded_store *s, struct id node);

@@ -69,6 +69,9 @@ static struct membership_candidate candidate_from_gossip(const struct embedded_s
 	candidate.left = known->leaving || (left && !candidate.absent);
 	/* It has lost its replica, and takes no new one. */
 	candidate.left |= known->role.declines && known->empty && !candidate.scheduler;
+	/* It would refuse to witness, and the leader invites only one worker at a time. */
+	if (!candidate.scheduler && slot == VOTERS_NONE && s->now_us < known->foreign_until_us)
+		candidate.declines = true;
 	candidate.stopping = known->stopping;
 	candidate.caught_up = candidate.alive && is_caught_up(s, known->voter);
 	candidate.cloned = clone_is_detected(s, known->voter);
@@ -88,6 +91,9 @@ static struct membership_candidate candidate_from_member(const struct embedded_s
 		.responsive = raft_is_healthy(&s->raft, member->voter),
 		.expired = s->now_us - s->raft.leader_since_us >= replace_after_us};
 
+	/* It may have left before this node started. A learner that returns is invited again. */
+	if (!voters_has_vote(&s->raft.voters, member->voter) && member_is_absent(s, member->node))
+		candidate.expired = true;
 	/* Its machine is unknown, so treat it as unique. */
 	memcpy(candidate.machine, member->node.b, sizeof(candidate.machine));
 	return candidate;
@@ -136,7 +142,7 @@ uint32_t membership_candidates(const struct embedded_store *s,
 			out[count++] = candidate_from_member(s, member);
 	}
 	for (uint32_t i = 0; i < count; i++) {
-		const struct vote_release *release = leave_find(s, out[i].node);
+		const struct vote_release *release = embedded_find_release(s, out[i].node);
 
 		restrict_witnesses(s, &out[i]);
 		out[i].absent |= member_is_absent(s, out[i].node);
@@ -225,19 +231,6 @@ static void log_change(const struct embedded_store *s, const struct voters *from
 
 /* ---- making changes ---- */
 
-static bool votes_differ(const struct voters *a, const struct voters *b)
-{
-	for (uint32_t i = 0; i < a->count; i++)
-		if (voters_has_vote(b, a->members[i].voter) !=
-		    voters_has_vote(a, a->members[i].voter))
-			return true;
-	for (uint32_t i = 0; i < b->count; i++)
-		if (voters_has_vote(b, b->members[i].voter) &&
-		    !voters_has_vote(a, b->members[i].voter))
-			return true;
-	return false;
-}
-
 /* Every member tracks when the voters last changed, so that the rate limit survives a change of
  * leader. */
 static void track_voter_changes(struct embedded_store *s)
@@ -245,7 +238,7 @@ static void track_voter_changes(struct embedded_store *s)
 	if (s->membership.seen_index == s->raft.voters_index)
 		return;
 	s->membership.seen_index = s->raft.voters_index;
-	if (!votes_differ(&s->membership.last_voters, &s->raft.voters))
+	if (!voters_votes_differ(&s->membership.last_voters, &s->raft.voters))
 		return;
 	s->membership.last_voters = s->raft.voters;
 	s->membership.last_change_us = s->now_us;

@@ -10,6 +10,7 @@
 #include <time.h>
 
 #include "core/base/must.h"
+#include "core/base/text.h"
 #include "sched/store/embedded/internal.h"
 
 /* If the name exists, the next attempt adds one second to its timestamp. */
@@ -24,6 +25,9 @@ static void rename_store_dir(struct embedded_store *s, struct outbox *outbox)
 		memset(&tm, 0, sizeof(tm));
 	strftime(s->quarantine.dir_name, sizeof(s->quarantine.dir_name),
 		 "store-aside-%Y%m%d-%H%M%S", &tm);
+	if (s->quarantine.drops_entries)
+		text_append(s->quarantine.dir_name, sizeof(s->quarantine.dir_name),
+			    DROPPED_DIR_SUFFIX);
 	s->quarantine.rename_token = embedded_new_disk_token(s);
 	outbox_rename(outbox, "store", s->quarantine.dir_name, s->quarantine.rename_token);
 }
@@ -97,6 +101,39 @@ void quarantine_begin(struct embedded_store *s, const char *reason, struct outbo
 	quarantine_move_files(s, reason, outbox);
 }
 
+/* Whether a confirmed loss may have dropped entries of this log that were acknowledged. Whoever restores
+ * a backup or retires a side has chosen what to give up, a migration keeps everything, and a witness cannot
+ * read its entries. */
+static bool drops_acknowledged_entries(const struct embedded_store *s,
+				       const struct generation *successor)
+{
+	const struct log_position base = {successor->base_term, successor->base_index};
+	const struct voters *set = &s->raft.voters;
+	bool is_lost[STORE_REPLICAS_MAX];
+
+	if (!embedded_is_scheduler(s) || base.term == 0 || !id_is_none(successor->retired))
+		return false;
+	/* Only a child's record tells where this generation was cut off. */
+	if (id_equal(successor->ancestors[0], s->wal.generation.id) &&
+	    !log_position_is_after(survey_own_position(s), base))
+		return false;
+	for (uint32_t i = 0; i < set->count; i++)
+		is_lost[i] = !generation_has_voter(successor, set->members[i].voter);
+	/* Otherwise every commit has needed a survivor. */
+	return voters_have_quorum(set, is_lost);
+}
+
+void quarantine_supersede(struct embedded_store *s, const struct generation *successor,
+			  struct outbox *outbox)
+{
+	char reason[256];
+
+	snprintf(reason, sizeof(reason), "superseded by generation %s",
+		 generation_text(successor).s);
+	s->quarantine.drops_entries = drops_acknowledged_entries(s, successor);
+	quarantine_begin(s, reason, outbox);
+}
+
 const char *embedded_set_aside_dir(const struct embedded_store *s)
 {
 	return s->quarantine.dir_name;
@@ -118,5 +155,6 @@ void quarantine_handle_rename(struct embedded_store *s, enum err err, struct out
 		embedded_fail(s, err, "cannot rename store/ to set it aside", outbox);
 		return;
 	}
+	s->quarantine.drops_entries = false;
 	s->join.next_round_us = s->bootstrap.next_log_us = s->now_us;
 }

@@ -5,11 +5,13 @@
  * seconds. The first response is a preview of the effect and the possible data loss, with a digest
  * of the findings. The second request executes only if the digest still matches.
  *
- * A loss cannot be confirmed if:
+ * The voters are those of the newest configuration (survey.h). A loss cannot be confirmed if:
  *    - an unresponsive voter was not named, or a named voter responds;
  *    - the responders are a quorum, or one of them has a leader;
  *    - the quorum was lost less than confirm_after_ms ago;
- *    - any responder sees a named voter as alive or suspect, in either gossip view.
+ *    - any responder sees a named voter as alive or suspect, in either gossip view;
+ *    - a reachable node has entries that no survivor has, unless the request is forced;
+ *    - gossip sees another scheduler alive that does not answer, unless the request is forced.
  *
  * The new generation is final once it is synced here. generation_sync.c spreads it.
  *
@@ -106,16 +108,17 @@ static bool has_responded(const struct embedded_store *s, const struct raft_memb
 /* Whether the voters that responded, or with `responded` false those that did not, are a quorum. */
 static bool forms_quorum(const struct embedded_store *s, bool responded)
 {
+	const struct voters *set = survey_voters(s);
 	bool agrees[STORE_REPLICAS_MAX];
 
-	for (uint32_t i = 0; i < s->raft.voters.count; i++)
-		agrees[i] = has_responded(s, &s->raft.voters.members[i]) == responded;
-	return voters_have_quorum(&s->raft.voters, agrees);
+	for (uint32_t i = 0; i < set->count; i++)
+		agrees[i] = has_responded(s, &set->members[i]) == responded;
+	return voters_have_quorum(set, agrees);
 }
 
 static bool is_voter(const struct embedded_store *s, const struct raft_member *member)
 {
-	return voters_has_vote(&s->raft.voters, member->voter);
+	return voters_has_vote(survey_voters(s), member->voter);
 }
 
 static bool is_named(const struct embedded_store *s, const struct raft_member *member)
@@ -126,19 +129,47 @@ static bool is_named(const struct embedded_store *s, const struct raft_member *m
 	return false;
 }
 
+/* Where the log ends that will win the next generation's first election. */
+static struct log_position best_surviving_position(const struct embedded_store *s)
+{
+	const struct voters *set = survey_voters(s);
+	struct log_position best = survey_own_position(s);
+
+	for (uint32_t i = 0; i < set->count; i++) {
+		const struct raft_member *member = &set->members[i];
+		const struct probe_result *response = find_response(s, member->node);
+
+		if (response == NULL || !is_voter(s, member) || !has_responded(s, member))
+			continue;
+		const struct log_position end = {response->last_term, response->last_index};
+
+		if (log_position_is_after(end, best))
+			best = end;
+	}
+	return best;
+}
+
+/* A reachable node with entries that no survivor has, or NULL. */
+static const struct survey_answer *find_ahead(const struct embedded_store *s)
+{
+	return survey_find_ahead(s, best_surviving_position(s));
+}
+
 static uint64_t mix(uint64_t hash, uint64_t value)
 {
 	hash = (hash ^ value) * UINT64_C(0x9e3779b97f4a7c15);
 	return hash ^ (hash >> 29);
 }
 
-/* A hash of the findings that the preview is based on. Never 0. */
+/* A hash of the findings that the preview is based on. Never 0. It leaves out the logs of nodes
+ * without a vote, or any worker could prevent a forced request by changing its answer. */
 static uint64_t preview_digest(const struct embedded_store *s)
 {
+	const struct voters *set = survey_voters(s);
 	uint64_t hash = mix(id_hash(s->wal.generation.id), s->recovery.is_retire);
 
-	for (uint32_t i = 0; i < s->raft.voters.count; i++) {
-		const struct raft_member *member = &s->raft.voters.members[i];
+	for (uint32_t i = 0; i < set->count; i++) {
+		const struct raft_member *member = &set->members[i];
 		const struct probe_result *response = find_response(s, member->node);
 
 		if (!is_voter(s, member))
@@ -214,12 +245,14 @@ static bool is_seen_alive(const struct embedded_store *s, const struct raft_memb
 
 static bool has_invalid_name(const struct embedded_store *s, struct reply_text *text)
 {
+	const struct voters *set = survey_voters(s);
+
 	for (uint32_t n = 0; n < s->recovery.request.name_count; n++) {
 		uint32_t matches = 0;
 
-		for (uint32_t i = 0; i < s->raft.voters.count; i++)
-			matches += is_voter(s, &s->raft.voters.members[i]) &&
-				   embedded_member_has_name(s, &s->raft.voters.members[i],
+		for (uint32_t i = 0; i < set->count; i++)
+			matches += is_voter(s, &set->members[i]) &&
+				   embedded_member_has_name(s, &set->members[i],
 							    s->recovery.request.names[n]);
 		if (matches == 1)
 			continue;
@@ -233,10 +266,11 @@ static bool has_invalid_name(const struct embedded_store *s, struct reply_text *
 /* The names must be exactly the unresponsive voters, and gossip must agree that they failed. */
 static bool names_mismatch_lost_voters(const struct embedded_store *s, struct reply_text *text)
 {
+	const struct voters *set = survey_voters(s);
 	bool mismatch = false;
 
-	for (uint32_t i = 0; i < s->raft.voters.count; i++) {
-		const struct raft_member *member = &s->raft.voters.members[i];
+	for (uint32_t i = 0; i < set->count; i++) {
+		const struct raft_member *member = &set->members[i];
 
 		if (!is_voter(s, member) || has_responded(s, member) || is_named(s, member))
 			continue;
@@ -245,8 +279,8 @@ static bool names_mismatch_lost_voters(const struct embedded_store *s, struct re
 		append_node(s, text, member->node);
 		mismatch = true;
 	}
-	for (uint32_t i = 0; i < s->raft.voters.count && !mismatch; i++) {
-		const struct raft_member *member = &s->raft.voters.members[i];
+	for (uint32_t i = 0; i < set->count && !mismatch; i++) {
+		const struct raft_member *member = &set->members[i];
 
 		if (!is_voter(s, member) || !is_named(s, member))
 			continue;
@@ -259,6 +293,37 @@ static bool names_mismatch_lost_voters(const struct embedded_store *s, struct re
 		}
 	}
 	return mismatch;
+}
+
+static bool would_drop_entries(const struct embedded_store *s, struct reply_text *text)
+{
+	const struct survey_answer *ahead = find_ahead(s);
+
+	if (ahead == NULL || s->recovery.request.force)
+		return false;
+	const struct known_node *known = known_nodes_find_const(&s->known_nodes, ahead->node);
+
+	append_node(s, text, ahead->node);
+	append(text, " has jobs or other changes that this would drop; ");
+	if (known != NULL && known_node_is_scheduler(known))
+		append(text, "run the command there");
+	else
+		append(text, "to keep them, start a missing voter");
+	append(text, ", or give them up with --force");
+	return true;
+}
+
+static bool may_be_cut_off(const struct embedded_store *s, struct reply_text *text)
+{
+	const struct known_node *silent = survey_find_silent(s);
+
+	if (silent == NULL || s->recovery.request.force)
+		return false;
+	append_node(s, text, silent->node);
+	append(text, " runs but does not answer this node, so the cluster may be working without "
+		     "it; see `witan status` there, and repair the network, or give up that "
+		     "side's jobs with --force");
+	return true;
 }
 
 static bool cannot_confirm_loss(const struct embedded_store *s, struct reply_text *text)
@@ -275,7 +340,8 @@ static bool cannot_confirm_loss(const struct embedded_store *s, struct reply_tex
 		append(text, "quorum is not lost: a majority of the voters is responding");
 		return true;
 	}
-	return has_invalid_name(s, text) || names_mismatch_lost_voters(s, text);
+	return would_drop_entries(s, text) || has_invalid_name(s, text) ||
+	       names_mismatch_lost_voters(s, text) || may_be_cut_off(s, text);
 }
 
 /* The rival generation or foreign store that the request names, or NULL. */
@@ -368,9 +434,11 @@ static void decide_bootstrap_abort(struct embedded_store *s, uint64_t digest, st
 
 static void describe_voters(const struct embedded_store *s, struct reply_text *text)
 {
+	const struct voters *set = survey_voters(s);
+
 	append(text, "surviving:");
-	for (uint32_t i = 0; i < s->raft.voters.count; i++) {
-		const struct raft_member *member = &s->raft.voters.members[i];
+	for (uint32_t i = 0; i < set->count; i++) {
+		const struct raft_member *member = &set->members[i];
 		const struct probe_result *response = find_response(s, member->node);
 
 		if (!is_voter(s, member) || response == NULL)
@@ -380,36 +448,18 @@ static void describe_voters(const struct embedded_store *s, struct reply_text *t
 		append(text, ", which holds entries up to %" PRIu64 ";", response->last_index);
 	}
 	append(text, " this node\nlost:");
-	for (uint32_t i = 0; i < s->raft.voters.count; i++)
-		if (is_voter(s, &s->raft.voters.members[i]) &&
-		    !has_responded(s, &s->raft.voters.members[i])) {
+	for (uint32_t i = 0; i < set->count; i++)
+		if (is_voter(s, &set->members[i]) && !has_responded(s, &set->members[i])) {
 			append(text, " ");
-			append_node(s, text, s->raft.voters.members[i].node);
+			append_node(s, text, set->members[i].node);
 		}
 	append(text, "\n");
-}
-
-static uint64_t best_surviving_index(const struct embedded_store *s)
-{
-	uint64_t index = log_last_index(&s->raft.log), term = log_last_term(&s->raft.log);
-
-	for (uint32_t i = 0; i < s->raft.voters.count; i++) {
-		const struct probe_result *response =
-			find_response(s, s->raft.voters.members[i].node);
-
-		if (response == NULL || !has_responded(s, &s->raft.voters.members[i]) ||
-		    response->last_term < term ||
-		    (response->last_term == term && response->last_index <= index))
-			continue;
-		term = response->last_term;
-		index = response->last_index;
-	}
-	return index;
 }
 
 static void describe_loss(const struct embedded_store *s, struct reply_text *text)
 {
 	struct epoch epoch = generation_epoch(log_last_term(&s->raft.log));
+	const struct survey_answer *ahead = find_ahead(s);
 
 	append(text,
 	       "this node holds entries up to %" PRIu64 " (epoch %" PRIu64 ".%" PRIu64
@@ -417,18 +467,25 @@ static void describe_loss(const struct embedded_store *s, struct reply_text *tex
 	       log_last_index(&s->raft.log), epoch.generation, epoch.term,
 	       (s->now_us - s->quorum_lost_us) / 1000000);
 	describe_voters(s, text);
+	if (ahead != NULL) {
+		append_node(s, text, ahead->node);
+		append(text,
+		       " holds entries up to %" PRIu64 ", but has no vote: those that no survivor "
+		       "has will be dropped\n",
+		       ahead->end.index);
+	}
 	if (forms_quorum(s, false))
 		append(text,
 		       "acknowledged entries after %" PRIu64
 		       " may be missing: the lost voters could commit without the survivors\n",
-		       best_surviving_index(s));
-	else
+		       best_surviving_position(s).index);
+	else if (ahead == NULL)
 		append(text, "no acknowledged entry is missing: the lost voters could not commit "
 			     "without a survivor\n");
 	append(text, "Power off the lost machines before you confirm. If they return, they set "
-		     "their state aside and rejoin as new members. But if they restart together in "
-		     "a separate partition, they can form a second quorum (split brain) and assign "
-		     "jobs to the workers there.");
+		     "their state aside and rejoin as new members. If they are only cut off from "
+		     "this node, they may still be accepting and running jobs, and the cluster "
+		     "drops those jobs when the network heals.");
 }
 
 static void describe_retirement(const struct embedded_store *s, struct reply_text *text)
@@ -446,22 +503,33 @@ static void describe_retirement(const struct embedded_store *s, struct reply_tex
 
 /* ---- execution ---- */
 
+static void add_survivor(struct generation *gen, struct raft_member member)
+{
+	member.votes = true;
+	member.votes_in_old = member.outgoing = false;
+	voters_add(&gen->voters, member);
+}
+
 static struct generation next_generation(struct embedded_store *s)
 {
+	const struct voters *set = survey_voters(s);
+	const uint32_t own_slot = voters_find(&s->raft.voters, s->wal.voter);
+	const struct log_position base = best_surviving_position(s);
 	struct generation gen = generation_child(&s->wal.generation, id_random(&s->rng));
 
-	for (uint32_t i = 0; i < s->raft.voters.count; i++) {
-		struct raft_member member = s->raft.voters.members[i];
-		bool self = id_equal(member.voter, s->wal.voter);
+	for (uint32_t i = 0; i < set->count; i++) {
+		const struct raft_member *member = &set->members[i];
 
-		if (!self && !(is_voter(s, &member) && has_responded(s, &member)))
-			continue;
-		member.votes = true;
-		member.votes_in_old = member.outgoing = false;
-		voters_add(&gen.voters, member);
+		if (id_equal(member->voter, s->wal.voter) ||
+		    (is_voter(s, member) && has_responded(s, member)))
+			add_survivor(&gen, *member);
 	}
-	gen.base_index = log_last_index(&s->raft.log);
-	gen.base_term = log_last_term(&s->raft.log);
+	/* A newer configuration may have dismissed this node. */
+	if (own_slot != VOTERS_NONE && !generation_has_voter(&gen, s->wal.voter) &&
+	    gen.voters.count < STORE_REPLICAS_MAX)
+		add_survivor(&gen, s->raft.voters.members[own_slot]);
+	gen.base_index = base.index;
+	gen.base_term = base.term;
 	gen.node = s->cfg.self;
 	gen.uid = s->recovery.uid;
 	gen.wall_us = s->wall_us;
@@ -577,7 +645,7 @@ static void probe_all(struct embedded_store *s, struct outbox *outbox)
 
 		if (id_equal(known->node, s->cfg.self) || find_response(s, known->node) != NULL ||
 		    (!known_node_is_scheduler(known) &&
-		     voters_find_node(&s->raft.voters, known->node) == VOTERS_NONE))
+		     voters_find_node(survey_voters(s), known->node) == VOTERS_NONE))
 			continue;
 		generation_sync_send(s, &to, &msg, outbox);
 	}

@@ -9,6 +9,8 @@
  * one join, it stays out of the scheduler view until it has a replica, and does not leave the view
  * `all` when it restarts in another role.
  *
+ * A spare is an installed worker with an automatic role. `witan join` gives it the marker.
+ *
  * A node with WORKER_MARKER_FILE starts as a worker. A promotion removes that file last, so one that
  * fails or crashes leaves a worker. No change of role touches the replica: Raft's safety does not
  * depend on whether a voter is a scheduler or a witness. */
@@ -29,13 +31,20 @@ void role_choice_init(struct embedded_store *s, const struct disk_reader *disk)
 	s->role_choice.replacement.is_due =
 		disk->read(disk->self, WORKER_MARKER_FILE, &contents) != ERR_NOT_FOUND;
 	s->role_choice.was_promoted = s->role_choice.replacement.is_due;
-	s->role_choice.reports_two_voters = embedded_is_role_undecided(s) && !s->cfg.declines_roles;
+	s->role_choice.reports_two_voters =
+		embedded_is_role_undecided(s) && !s->cfg.declines_roles && !s->cfg.is_spare;
 	s->role_choice.reports_unwanted_vote = s->cfg.declines_roles;
 }
 
 bool embedded_has_automatic_role(const struct embedded_store *s)
 {
-	return s->cfg.automatic_role && !trust_has_ca(s->raft.cfg.trust);
+	const struct trust *trust = s->raft.cfg.trust;
+
+	if (!trust_has_ca(trust))
+		return s->cfg.automatic_role;
+	/* A conversion certifies the roles as they are, so none changes meanwhile. */
+	return s->cfg.is_spare && trust_is_secure(trust) &&
+	       (trust->certificate.roles & ROLE_SCHEDULER) != 0;
 }
 
 static bool is_becoming_worker(const struct embedded_store *s)

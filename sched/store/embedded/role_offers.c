@@ -46,6 +46,8 @@ enum raft_role_offer role_offer_for(struct embedded_store *s, struct known_node 
 
 	if (!known_node_is_scheduler(known) || embedded_has_member(s, known->node))
 		return OFFER_SCHEDULER;
+	if (embedded_sees_split_brain(s))
+		return OFFER_UNDECIDED;
 	for (uint32_t i = 0; i < s->known_nodes.count; i++) {
 		const struct known_node *other = &s->known_nodes.nodes[i];
 

@@ -1,32 +1,45 @@
-/* Keeps `voters` schedulers running among agents, and at most one spare.
+/* Keeps `voters` schedulers running among nodes with automatic roles, and at most one more.
  *
  * While fewer are present, the leader offers the role to a new agent, or orders a worker to take it.
  * membership.c then gives the new scheduler the absent one's vote, as it would any other. A scheduler
  * that returns becomes the spare, so a rolling restart changes at most one role. Further ones, and
  * those that decline the role, are ordered to become workers.
  *
+ * A leader that knows of a split brain orders nothing, because it may be on the side to retire.
+ *
  * Nothing here is replicated. An order is a hello that is repeated in every round, and each leader
  * decides afresh. A race can leave a scheduler too many or too few, which later rounds correct. */
 #include "sched/store/embedded/role_orders.h"
 
+#include "core/base/minmax.h"
 #include "sched/store/embedded/internal.h"
 #include "sched/store/embedded/role_offers.h"
 
 #define SPARES_MAX 1u
+/* How long a promotion waits for workers that do not report their health. */
+#define POLL_TIMEOUT_US (4u * HELLO_INTERVAL_US)
+#define UPTIME_BITS     24u /* of a rating */
+
+/* Keys are given when a machine joins, and never by an order. */
+static bool has_keys_to_schedule(const struct embedded_store *s, const struct known_node *known)
+{
+	return !trust_has_ca(s->raft.cfg.trust) ||
+	       (trust_is_secure(s->raft.cfg.trust) && known->has_scheduler_keys);
+}
 
 void role_orders_observe(struct embedded_store *s, struct known_node *known,
 			 const struct raft_message *msg)
 {
-	known->role.is_agent = msg->hello.is_agent;
+	known->role.is_agent = msg->hello.is_agent && has_keys_to_schedule(s, known);
 	known->role.declines = msg->hello.declines;
 	known->role.has_refused |= msg->kind == RAFT_HELLO_RESPONSE && msg->hello.is_order;
-	s->role_orders.has_seen_agent |= msg->hello.is_agent;
 }
 
-bool role_orders_are_possible(const struct embedded_store *s)
+bool embedded_may_call_up(const struct embedded_store *s, struct id node)
 {
-	return (s->cfg.automatic_role || s->role_orders.has_seen_agent) &&
-	       !trust_has_ca(s->raft.cfg.trust);
+	const struct known_node *known = known_nodes_find_const(&s->known_nodes, node);
+
+	return known != NULL && known->role.is_agent && !known->role.declines;
 }
 
 struct round {
@@ -49,6 +62,13 @@ static struct known_node *find_peer(const struct round *round,
 	return candidate->self ? NULL : known_nodes_find(&round->s->known_nodes, candidate->node);
 }
 
+static enum service_state service_state_of(const struct embedded_store *s, struct id node)
+{
+	const struct embedded_host *host = &s->cfg.host;
+
+	return host->service_state ? host->service_state(host->context, node) : SERVICE_NORMAL;
+}
+
 static void count_schedulers(struct round *round)
 {
 	for (uint32_t i = 0; i < round->count; i++) {
@@ -57,7 +77,9 @@ static void count_schedulers(struct round *round)
 
 		if (!candidate->scheduler || candidate->left || candidate->declines)
 			continue;
-		if (!embedded_has_member(round->s, candidate->node)) {
+		if (service_state_of(round->s, candidate->node) == SERVICE_AWAITED) {
+			round->present++; /* a replacement would end the hold */
+		} else if (!embedded_has_member(round->s, candidate->node)) {
 			round->present += known != NULL && scheduler_is_arriving(round->s, known);
 		} else if (!candidate->absent) {
 			const bool is_ready = candidate->caught_up && !candidate->stopping;
@@ -72,13 +94,16 @@ static void count_schedulers(struct round *round)
 /* These rate a node for an order. Higher is better, and 0 is not eligible. */
 typedef uint32_t rate_fn(const struct round *round, const struct membership_candidate *candidate);
 
-/* In order of priority: a machine without a scheduler, no vote that the restart would interrupt, and
- * a zone without a scheduler. */
+/* The preferences decide in their order, and the uptime last. */
 static uint32_t rate_promotion(const struct round *round,
 			       const struct membership_candidate *candidate)
 {
+	const struct known_node *known = find_peer(round, candidate);
+	const enum service_state service = service_state_of(round->s, candidate->node);
 	bool has_own_machine = true, has_own_zone = true;
 
+	if (service == SERVICE_DRAINED)
+		return 0;
 	if (candidate->scheduler || candidate->declines || candidate->stopping ||
 	    candidate->absent || (candidate->left && !candidate->barred))
 		return 0;
@@ -90,7 +115,20 @@ static uint32_t rate_promotion(const struct round *round,
 		has_own_machine &= !membership_same_machine(other, candidate);
 		has_own_zone &= !membership_same_zone(other, candidate);
 	}
-	return 1u + has_own_machine * 4u + !votes(round->s, candidate) * 2u + has_own_zone;
+	const bool preferences[] = {
+		known != NULL && hello_has_recent_response(round->s, known),
+		has_own_machine,
+		known != NULL && !known->is_unhealthy,
+		service == SERVICE_NORMAL,
+		!votes(round->s, candidate), /* the restart would interrupt its vote */
+		has_own_zone,
+	};
+	uint32_t rating = 1;
+
+	for (size_t i = 0; i < sizeof(preferences) / sizeof(*preferences); i++)
+		rating = rating << 1 | preferences[i];
+	return rating << UPTIME_BITS |
+	       (uint32_t)min_u64(known != NULL ? known->uptime_s : 0, (1u << UPTIME_BITS) - 1);
 }
 
 /* Only a node that is up to date knows which of its files are needed. */
@@ -157,17 +195,29 @@ static void order_role(const struct round *round, enum raft_role_offer role, rat
 	hello_send_order(s, known, role, outbox);
 }
 
-/* Only a hello tells an agent from a service. */
-static void poll_workers(const struct round *round, struct outbox *outbox)
+/* Only a hello tells whether a role is automatic, and how healthy its node is. Returns true once all have
+ * answered, or have had the time to. */
+static bool poll_workers(const struct round *round, struct outbox *outbox)
 {
+	struct embedded_store *s = round->s;
+	bool have_all_answered = true;
+
+	if (s->role_orders.poll.lapses_us <= s->now_us)
+		s->role_orders.poll.deadline_us = s->now_us + POLL_TIMEOUT_US;
+	s->role_orders.poll.lapses_us = s->now_us + POLL_TIMEOUT_US;
 	for (uint32_t i = 0; i < round->count; i++) {
 		const struct membership_candidate *candidate = &round->candidates[i];
 		struct known_node *known = find_peer(round, candidate);
 
-		if (known != NULL && candidate->alive && !candidate->scheduler &&
-		    known->schema_version == 0)
-			hello_send_query(round->s, known, outbox);
+		if (known == NULL || !candidate->alive || candidate->scheduler ||
+		    !has_keys_to_schedule(s, known))
+			continue;
+		if (known->schema_version != 0 && (!known->role.is_agent || known->role.declines))
+			continue;
+		hello_send_query(s, known, outbox);
+		have_all_answered &= hello_has_recent_response(s, known);
 	}
+	return have_all_answered || s->role_orders.poll.deadline_us <= s->now_us;
 }
 
 void role_orders_send(struct embedded_store *s, const struct membership_candidate *candidates,
@@ -175,15 +225,13 @@ void role_orders_send(struct embedded_store *s, const struct membership_candidat
 {
 	struct round round = {.s = s, .candidates = candidates, .count = count};
 
-	if (!role_orders_are_possible(s))
+	if (embedded_sees_split_brain(s))
 		return;
 	/* A leader that has been paused has not yet stepped down, and takes everybody for absent. */
 	if (!membership_has_responsive_quorum(s, &s->raft.voters))
 		return;
 	count_schedulers(&round);
-	if (round.present < s->cfg.target_voters) {
-		poll_workers(&round, outbox);
+	if (round.present < s->cfg.target_voters && poll_workers(&round, outbox))
 		order_role(&round, OFFER_SCHEDULER, rate_promotion, outbox);
-	}
 	order_role(&round, OFFER_WORKER, rate_demotion, outbox);
 }

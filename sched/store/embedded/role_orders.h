@@ -7,11 +7,12 @@
 #include "sched/store/raft/raft_message.h"
 
 struct role_orders {
-	bool has_seen_agent; /* otherwise there is nobody to order, so no worker is asked */
+	struct {
+		uint64_t deadline_us; /* for the first answers */
+		uint64_t lapses_us;   /* a round after this time begins a new poll */
+	} poll;
 };
 
-/* False in secure mode, and in a cluster that has only services. */
-bool role_orders_are_possible(const struct embedded_store *s);
 /* Record what a hello or its response says about the sender's role. */
 void role_orders_observe(struct embedded_store *s, struct known_node *known,
 			 const struct raft_message *msg);

@@ -91,8 +91,11 @@ bool sender_rights_admit_worker(struct embedded_store *s, struct id node, struct
 	case RAFT_HELLO_RESPONSE:
 		limit_hello(s, msg);
 		return true;
-	case RAFT_PROBE:
 	case RAFT_PROBE_RESPONSE:
+		/* It would let a worker choose the voters of the next generation. */
+		msg->probe_response.voters = (struct bytes){0};
+		return true;
+	case RAFT_PROBE:
 	case RAFT_LOG_REPORT:
 	case RAFT_LEAVE:
 		return true; /* these concern only the sender, or answer a request to it */

@@ -21,12 +21,16 @@ static uint64_t no_quorum_after_us(const struct raft *r)
 }
 
 /* A leaderless voter keeps asking the others for votes, so it knows which of them answer. Other
- * members rely on gossip. */
+ * members rely on gossip. The voters of a newer configuration answer only the survey. */
 static bool is_reachable(const struct embedded_store *s, const struct raft_member *member)
 {
 	const struct raft *r = &s->raft;
 	const struct raft_progress *peer = raft_find_progress_const(r, member->voter);
 
+	if (id_equal(member->voter, s->wal.voter))
+		return true;
+	if (survey_is_outdated(s))
+		return survey_find(s, member) != NULL;
 	if (peer == NULL)
 		return true;
 	if (!raft_is_voter(r))
@@ -37,11 +41,12 @@ static bool is_reachable(const struct embedded_store *s, const struct raft_membe
 
 static bool reaches_majority(const struct embedded_store *s)
 {
+	const struct voters *set = survey_voters(s);
 	bool reachable[STORE_REPLICAS_MAX];
 
-	for (uint32_t i = 0; i < s->raft.voters.count; i++)
-		reachable[i] = is_reachable(s, &s->raft.voters.members[i]);
-	return voters_have_quorum(&s->raft.voters, reachable);
+	for (uint32_t i = 0; i < set->count; i++)
+		reachable[i] = is_reachable(s, &set->members[i]);
+	return voters_have_quorum(set, reachable);
 }
 
 static bool has_lost_quorum(const struct embedded_store *s)
@@ -101,6 +106,17 @@ bool embedded_is_last_replica(const struct embedded_store *s)
 	return votes;
 }
 
+/* A new leader's commit index is too low until an entry of its term commits. */
+bool embedded_is_current(const struct embedded_store *s)
+{
+	const struct raft *r = &s->raft;
+
+	if (raft_is_leader(r))
+		return embedded_is_serving(s);
+	return r->leader_commit_index > 0 && s->applied >= r->leader_commit_index &&
+	       s->applied_term == raft_term(r) && embedded_quorum_lost_us(s) == 0;
+}
+
 enum store_state embedded_state(const struct embedded_store *s)
 {
 	const struct raft *r = &s->raft;
@@ -119,10 +135,11 @@ enum store_state embedded_state(const struct embedded_store *s)
 /* How many more voters make a majority of the new set or, if joint, of the old one. */
 static uint32_t shortfall(const struct embedded_store *s, bool old_set)
 {
+	const struct voters *set = survey_voters(s);
 	uint32_t size = 0, reachable = 0;
 
-	for (uint32_t i = 0; i < s->raft.voters.count; i++) {
-		const struct raft_member *member = &s->raft.voters.members[i];
+	for (uint32_t i = 0; i < set->count; i++) {
+		const struct raft_member *member = &set->members[i];
 		const bool votes = old_set ? member->votes_in_old : member->votes;
 
 		size += votes;
@@ -133,12 +150,13 @@ static uint32_t shortfall(const struct embedded_store *s, bool old_set)
 
 const char *embedded_node_name(const struct embedded_store *s, struct id node)
 {
+	const struct voters *set = survey_voters(s);
 	const struct known_node *known = known_nodes_find_const(&s->known_nodes, node);
-	uint32_t slot = voters_find_node(&s->raft.voters, node);
+	uint32_t slot = voters_find_node(set, node);
 
 	if (known != NULL)
 		return known->name;
-	return slot == VOTERS_NONE ? "" : s->raft.voters.members[slot].name;
+	return slot == VOTERS_NONE ? "" : set->members[slot].name;
 }
 
 bool embedded_member_has_name(const struct embedded_store *s, const struct raft_member *member,
@@ -154,11 +172,12 @@ bool embedded_member_has_name(const struct embedded_store *s, const struct raft_
 static void append_name(const struct embedded_store *s, const struct raft_member *member,
 			const char *separator, char out[STORE_NAMES_MAX])
 {
+	const struct voters *set = survey_voters(s);
 	const char *name = embedded_node_name(s, member->node);
 	const struct id_text id = id_text(member->node);
 
-	for (uint32_t i = 0; i < s->raft.voters.count; i++) {
-		const struct id other = s->raft.voters.members[i].node;
+	for (uint32_t i = 0; i < set->count; i++) {
+		const struct id other = set->members[i].node;
 
 		if (!id_equal(other, member->node) &&
 		    strcmp(embedded_node_name(s, other), name) == 0)
@@ -167,8 +186,25 @@ static void append_name(const struct embedded_store *s, const struct raft_member
 	text_append_item(out, STORE_NAMES_MAX, separator, name[0] != '\0' ? name : id.s);
 }
 
+/* The node with entries that confirm-loss on this one would drop, or NULL. */
+static const struct survey_answer *find_ahead_of_survivors(const struct embedded_store *s)
+{
+	const struct voters *set = survey_voters(s);
+	struct log_position best = survey_own_position(s);
+
+	for (uint32_t i = 0; i < set->count; i++) {
+		const struct survey_answer *answer = survey_find(s, &set->members[i]);
+
+		if (answer != NULL && voters_has_vote(set, answer->voter) &&
+		    log_position_is_after(answer->end, best))
+			best = answer->end;
+	}
+	return survey_find_ahead(s, best);
+}
+
 static struct store_missing find_missing(const struct embedded_store *s)
 {
+	const struct voters *set = survey_voters(s);
 	const uint32_t in_new = shortfall(s, false), in_old = shortfall(s, true);
 	const uint32_t needed = in_new > in_old ? in_new : in_old;
 	struct store_missing missing = {0};
@@ -178,8 +214,8 @@ static struct store_missing find_missing(const struct embedded_store *s)
 
 	if (embedded_state(s) != STORE_NO_QUORUM)
 		return missing;
-	for (uint32_t i = 0; i < s->raft.voters.count; i++) {
-		const struct raft_member *member = &s->raft.voters.members[i];
+	for (uint32_t i = 0; i < set->count; i++) {
+		const struct raft_member *member = &set->members[i];
 
 		if (!(member->votes || member->votes_in_old) || is_reachable(s, member))
 			continue;
@@ -192,7 +228,18 @@ static struct store_missing find_missing(const struct embedded_store *s)
 		snprintf(missing.needed, STORE_NAMES_MAX, "%" PRIu32 " of %.380s", needed, names);
 	else
 		memcpy(missing.needed, names, sizeof(names));
-	if (any_runs)
+	const struct survey_answer *ahead = find_ahead_of_survivors(s);
+	const struct known_node *silent = survey_find_silent(s);
+
+	if (ahead != NULL) {
+		const char *name = embedded_node_name(s, ahead->node);
+
+		snprintf(missing.ahead, sizeof(missing.ahead), "%s",
+			 name[0] != '\0' ? name : id_text(ahead->node).s);
+	} else if (silent != NULL) {
+		snprintf(missing.ahead, sizeof(missing.ahead), "%s", silent->name);
+	}
+	if (any_runs || ahead != NULL || silent != NULL)
 		missing.lost[0] = '\0';
 	return missing;
 }
@@ -201,7 +248,7 @@ static struct store_missing find_missing(const struct embedded_store *s)
  * of the old set too. */
 static int spare_voters(const struct embedded_store *s, uint32_t healthy)
 {
-	const struct voters *set = &s->raft.voters;
+	const struct voters *set = survey_voters(s);
 	int spare = (int)healthy - (int)voters_quorum(set), old_size = 0, old_healthy = 0;
 
 	for (uint32_t i = 0; i < set->count; i++) {
@@ -214,7 +261,7 @@ static int spare_voters(const struct embedded_store *s, uint32_t healthy)
 
 static struct store_quorum count_quorum(const struct embedded_store *s)
 {
-	const struct voters *set = &s->raft.voters;
+	const struct voters *set = survey_voters(s);
 	struct store_quorum quorum = {.voters = voters_voting_count(set),
 				      .split_brain = s->wal.rival.number > 0};
 
@@ -320,6 +367,7 @@ static struct store_member describe_member(const struct embedded_store *s,
 void embedded_describe(const struct store *store, uint64_t now_us, struct store_description *out)
 {
 	const struct embedded_store *s = (const struct embedded_store *)store;
+	const struct voters *set = survey_voters(s);
 	struct embedded_identity identity = embedded_identity(s);
 	struct id director =
 		embedded_is_leaderless_learner(s) ? id_none : s->leadership.last.leader.node_id;
@@ -333,11 +381,11 @@ void embedded_describe(const struct store *store, uint64_t now_us, struct store_
 		.quorum = count_quorum(s),
 		.missing = find_missing(s),
 		.is_last_replica = embedded_is_last_replica(s),
-		.member_count = s->raft.voters.count,
+		.member_count = set->count,
 	};
 	(void)embedded_fault_tolerance(s, out->fault_tolerance);
 	for (uint32_t i = 0; i < out->member_count; i++)
-		out->members[i] = describe_member(s, &s->raft.voters.members[i], now_us);
+		out->members[i] = describe_member(s, &set->members[i], now_us);
 }
 
 struct store_stats embedded_stats(const struct embedded_store *s)

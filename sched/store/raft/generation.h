@@ -35,8 +35,8 @@ struct generation {
 	/* The parent first, then any retired generations, then the parent's ancestors. */
 	struct id ancestors[GENERATION_ANCESTORS_MAX];
 	struct voters voters; /* the survivors */
-	/* End of the confirming node's log. Acknowledged entries after it may be missing. 0 after
-	 * a restore from a backup. */
+	/* End of the newest surviving log. Acknowledged entries after it may be missing. Both are 0
+	 * after a restore from a backup, and only the term after a migration. */
 	uint64_t base_index;
 	uint64_t base_term;
 	struct id node; /* where it was confirmed */

@@ -60,6 +60,11 @@ static void remove_at(struct known_nodes *table, uint32_t slot)
 	REMOVE_AT(table->nodes, table->count, slot);
 }
 
+static bool is_plain_worker(const struct known_node *known)
+{
+	return !known_node_is_scheduler(known) && !known->has_scheduler_keys;
+}
+
 /* Remove the node that has been down longest. Returns false if all are up. */
 static bool evict_dead(struct known_nodes *table, bool workers_only)
 {
@@ -68,8 +73,7 @@ static bool evict_dead(struct known_nodes *table, bool workers_only)
 	for (uint32_t i = 0; i < table->count; i++) {
 		const struct known_node *known = &table->nodes[i];
 
-		if (known->down_since_us != 0 &&
-		    !(workers_only && known_node_is_scheduler(known)) &&
+		if (known->down_since_us != 0 && (!workers_only || is_plain_worker(known)) &&
 		    (oldest == NULL || known->down_since_us < oldest->down_since_us))
 			oldest = known;
 	}
@@ -78,25 +82,32 @@ static bool evict_dead(struct known_nodes *table, bool workers_only)
 	return oldest != NULL;
 }
 
-/* Make space for one more node, or return false. Dead nodes go first. A scheduler may also displace
- * a live worker, since a few workers are enough to choose a witness from. */
-static bool reserve_slot(struct known_nodes *table, bool scheduler)
+/* Make space for one more node, or return false. Dead nodes go first. A node that may schedule also
+ * displaces a live worker, since a few workers are enough to choose a witness from. Failing that, a
+ * scheduler displaces a spare. */
+static bool reserve_slot(struct known_nodes *table, const struct node_info *info)
 {
-	uint32_t workers = 0, last_worker = UINT32_MAX;
+	const bool may_schedule = node_info_may_schedule(info);
+	uint32_t workers = 0, last_worker = UINT32_MAX, last_spare = UINT32_MAX;
 
 	for (uint32_t i = 0; i < table->count; i++) {
-		if (known_node_is_scheduler(&table->nodes[i]))
-			continue;
-		workers++;
-		last_worker = i;
+		if (is_plain_worker(&table->nodes[i])) {
+			workers++;
+			last_worker = i;
+		} else if (!known_node_is_scheduler(&table->nodes[i])) {
+			last_spare = i;
+		}
 	}
-	if (!scheduler && workers >= WORKERS_KNOWN_MAX)
+	if (!may_schedule && workers >= WORKERS_KNOWN_MAX)
 		return evict_dead(table, true);
 	if (table->count < STORE_MEMBERS_MAX || evict_dead(table, false))
 		return true;
-	if (!scheduler || last_worker == UINT32_MAX)
+	if (may_schedule && last_worker != UINT32_MAX)
+		remove_at(table, last_worker);
+	else if ((info->roles & ROLE_SCHEDULER) && last_spare != UINT32_MAX)
+		remove_at(table, last_spare);
+	else
 		return false;
-	remove_at(table, last_worker);
 	return true;
 }
 
@@ -108,7 +119,7 @@ void known_nodes_update(struct known_nodes *table, enum view view, enum member_s
 
 	must(view < VIEW_COUNT);
 	if (known == NULL) {
-		if (gone || !reserve_slot(table, (info->roles & ROLE_SCHEDULER) != 0))
+		if (gone || !reserve_slot(table, info))
 			return;
 		uint32_t slot = lower_bound(table, info->id);
 		INSERT_AT(table->nodes, table->count, slot, (struct known_node){.node = info->id});
@@ -129,6 +140,7 @@ void known_nodes_update(struct known_nodes *table, enum view view, enum member_s
 	}
 	known->addr = info->addr;
 	known->roles = info->roles;
+	known->has_scheduler_keys = (info->certificate.roles & ROLE_SCHEDULER) != 0;
 	memcpy(known->machine, info->machine_hash, sizeof(known->machine));
 	memcpy(known->name, info->name, sizeof(known->name));
 	memcpy(known->zone, info->zone, sizeof(known->zone));

@@ -1,5 +1,6 @@
-/* The gossip members that matter to the store: all schedulers, and some workers as potential
- * witnesses or schedulers. Combines both gossip views with what the nodes report in store messages. */
+/* The gossip members that matter to the store: all schedulers, all workers that have their keys, and
+ * some other workers as potential witnesses or schedulers. Combines both gossip views with what the
+ * nodes report in store messages. */
 #pragma once
 
 #include <stdint.h>
@@ -14,10 +15,12 @@ struct known_node {
 	struct addr addr;
 	char name[NAME_MAX_LEN + 1];
 	uint8_t roles;
+	bool has_scheduler_keys; /* by its certificate, so false in shared-key mode */
 	uint8_t machine[16];
 	char zone[NAME_MAX_LEN + 1];
-	bool leaving;  /* announced in this boot that it leaves permanently */
-	bool stopping; /* announced in this boot that it stops temporarily */
+	bool is_invited; /* to hold a replica; a query is no invitation */
+	bool leaving;    /* announced in this boot that it leaves permanently */
+	bool stopping;   /* announced in this boot that it stops temporarily */
 	bool seen[VIEW_COUNT];
 	enum member_state state[VIEW_COUNT];
 	uint64_t down_since_us;     /* when it was marked dead or left; 0 while alive */
@@ -30,12 +33,16 @@ struct known_node {
 	uint64_t boot;                    /* gossip boot count */
 	uint64_t hello_response_us;       /* 0 if there was no response */
 	uint64_t next_generation_sync_us; /* rate limit for generation records */
+	uint64_t foreign_until_us;        /* until then it is taken to belong to another store */
 	/* Of this boot; see embedded/role_orders.c. */
 	struct known_role {
 		bool is_agent, declines; /* from its hellos */
 		bool has_refused;        /* the last order */
 		uint64_t asked_us; /* when this node last began to offer or order a role, or 0 */
 	} role;
+	/* From a worker's last hello response. */
+	bool is_unhealthy;
+	uint32_t uptime_s;
 };
 
 /* Sorted by node id. */

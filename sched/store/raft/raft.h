@@ -106,6 +106,7 @@ struct raft {
 	uint64_t base_voters_index;
 
 	uint64_t commit_index;
+	uint64_t leader_commit_index; /* in the last AppendEntries; may be beyond this log */
 	uint64_t synced_index;
 	uint64_t verified_index;
 

@@ -121,6 +121,21 @@ static struct bytes decode_generation(struct unpack *u)
 	return record;
 }
 
+static struct bytes decode_voters(struct unpack *u)
+{
+	const struct bytes encoded = unpack_bin(u, RECORD_MAX);
+	struct voters set;
+
+	if (unpack_err(u) == OK && voters_decode(encoded, &set) != OK)
+		unpack_fail(u, ERR_MALFORMED);
+	return encoded;
+}
+
+static bool has_voters(const void *msg)
+{
+	return ((const struct raft_message *)msg)->probe_response.voters.len > 0;
+}
+
 static bool is_timing_present(const void *msg)
 {
 	return ((const struct raft_message *)msg)->timing.present;
@@ -135,6 +150,7 @@ static void decode_unhealthy(struct unpack *u, struct raft_message_timing *timin
 
 CODEC_TYPE(entries, struct raft_message, encode_entries, decode_entries);
 CODEC_VALUE_TYPE(generation_record, struct bytes, pack_bin, decode_generation);
+CODEC_VALUE_TYPE(encoded_voters, struct bytes, pack_bin, decode_voters);
 CODEC_ADAPTERS(proposed_nodes, struct raft_message,
 	       encode_ids(p, value->propose.nodes, value->propose.count),
 	       value->propose.count = decode_ids(u, value->propose.nodes, 1, PROPOSAL_NODES_MAX));
@@ -203,7 +219,8 @@ CODEC_TABLE(hello, raft_message, FIELDS_HEADER,
 	    FIELDS_IF_SET(FIELD_U32(hello.expected_machines),
 			  FIELD_ENUM(hello.offer, OFFER_WORKER + 1)),
 	    FIELDS_IF_SET(FIELD_BOOL(hello.is_agent), FIELD_BOOL(hello.declines),
-			  FIELD_BOOL(hello.is_order)));
+			  FIELD_BOOL(hello.is_order)),
+	    FIELDS_IF_SET(FIELD_BOOL(hello.is_unhealthy), FIELD_U32(hello.uptime_s)));
 
 CODEC_TABLE(propose, raft_message, FIELDS_HEADER,
 	    FIELD_OF_MESSAGE(proposed_nodes),
@@ -231,7 +248,8 @@ CODEC_TABLE(probe_response, raft_message, FIELDS_HEADER,
 	    FIELD_U64(probe_response.last_term),
 	    FIELD_BOOL(probe_response.scheduler),
 	    FIELD_BOOL(probe_response.has_leader),
-	    FIELD_OF_MESSAGE(alive_nodes));
+	    FIELD_OF_MESSAGE(alive_nodes),
+	    FIELDS_IF(has_voters, FIELD_CUSTOM(probe_response.voters, encoded_voters)));
 
 CODEC_TABLE(log_report, raft_message, FIELDS_HEADER,
 	    FIELD_U64(report.last_index),

@@ -144,6 +144,9 @@ struct raft_message {
 			bool is_agent; /* the sender's role is automatic */
 			bool declines; /* it wants neither to schedule nor to vote */
 			bool is_order; /* change to the role in `offer`; in a response: a refusal */
+			/* Only from a worker, for the choice of the one to promote. */
+			bool is_unhealthy;
+			uint32_t uptime_s;
 		} hello;
 		struct {
 			uint32_t count;
@@ -173,6 +176,8 @@ struct raft_message {
 			uint32_t count;
 			/* Node ids of the members that it sees as alive or suspect. */
 			struct id alive[STORE_REPLICAS_MAX];
+			/* Its configuration, encoded, and validated by the decoder; or empty. */
+			struct bytes voters;
 		} probe_response;
 		struct {
 			uint64_t last_index;

@@ -545,6 +545,7 @@ void replicate_handle_append(struct raft *r, const struct peer *from,
 	}
 	if (!raft_accept_leader(r, from, msg))
 		return;
+	r->leader_commit_index = msg->append.commit_index;
 	if (r->disk_full)
 		return;
 	if (!raft_has_capacity(r))

@@ -95,6 +95,19 @@ uint64_t voters_quorum_value(const struct voters *set, const uint64_t values[STO
 
 /* ---- configuration changes ---- */
 
+bool voters_votes_differ(const struct voters *a, const struct voters *b)
+{
+	for (uint32_t i = 0; i < a->count; i++)
+		if (voters_has_vote(b, a->members[i].voter) !=
+		    voters_has_vote(a, a->members[i].voter))
+			return true;
+	for (uint32_t i = 0; i < b->count; i++)
+		if (voters_has_vote(b, b->members[i].voter) &&
+		    !voters_has_vote(a, b->members[i].voter))
+			return true;
+	return false;
+}
+
 bool voters_is_single_change(const struct voters *a, const struct voters *b)
 {
 	uint32_t changes = 0;

@@ -59,6 +59,8 @@ bool voters_have_quorum(const struct voters *set, const bool agrees[STORE_REPLIC
 /* The highest value that a quorum has reached. `values` is indexed like `members`. */
 uint64_t voters_quorum_value(const struct voters *set, const uint64_t values[STORE_REPLICAS_MAX]);
 
+/* True if a voter of one has no vote in the other. */
+bool voters_votes_differ(const struct voters *a, const struct voters *b);
 /* True if at most one vote differs. Neither configuration may be joint. */
 bool voters_is_single_change(const struct voters *a, const struct voters *b);
 bool voters_is_joint(const struct voters *set);

@@ -41,7 +41,7 @@ class Machine(cluster.Host):
             invite = first.witan("invite", "create", f"--role={role}").split()[-1]
             setup = ["join", invite, f"--role={role}", "--discovery=static", f"--seeds={first.ip}"]
         else:
-            setup = ["init", "--secure", "--discovery=none"]
+            setup = ["init", "--discovery=none"]
         self.witan_while_off(*setup, "--no-start", f"--name={name}", "--job_cgroup=none", "--job_isolation=no",
                              "--log=stderr", "--slots=2", f"--socket=/run/witan/{role}.sock",
                              f"--health_check={HEALTH_CHECK}", "--health_check_interval_s=1", *flags)

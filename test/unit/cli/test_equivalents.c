@@ -27,7 +27,8 @@ static void check_quoted_command(char *quote, const char *advice)
 	for (char *word; (word = strtok_r(NULL, " ", &rest)) && strcmp(word, "--") != 0;) {
 		if (line.command->subcommands)
 			line.command = command_find_subcommand(line.root, word);
-		else if (word[0] == '-' && !strstr(word, "%v") && !option_is_known(&line, word))
+		else if (word[0] == '-' && word[1] != '\0' && !strstr(word, "%v") &&
+			 !option_is_known(&line, word))
 			fail_msg("no option %s: %s", word, advice);
 		if (!line.command) {
 			fail_msg("no subcommand %s: %s", word, advice);

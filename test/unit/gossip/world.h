@@ -34,8 +34,9 @@ struct node {
 	struct node_info facts;
 	struct swim *swim; /* NULL: not running */
 	uint64_t boot;
-	uint64_t outlived;  /* NOTIFY_STALE_BOOT, of whatever life */
-	uint64_t frozen_us; /* runs no step before */
+	uint64_t outlived;      /* NOTIFY_STALE_BOOT, of whatever life */
+	uint64_t frozen_us;     /* runs no step before */
+	uint64_t acks_until_us; /* until then its host acknowledges TCP, although it is silent */
 	uint64_t wall_offset_us;
 	uint64_t *nat_until_us; /* see world_put_behind_nat(); NULL: reachable */
 	uint32_t life;
@@ -330,6 +331,25 @@ static inline void carry_post(struct world *w, uint32_t from, const struct effec
 	send_to(w, to, 3 * world_delay(w), event, e->frame.body);
 }
 
+/* The stream ping and its acknowledgement are lost like datagrams, and TCP does not resend them. */
+static inline void carry_check(struct world *w, uint32_t from, const struct effect *e)
+{
+	const struct event event = {.kind = EVENT_LINK_ACKED,
+				    .link = {.peer = e->frame.peer, .purpose = e->frame.purpose}};
+
+	for (uint32_t to = 0; to < w->count; to++) {
+		if (w->node[to].acks_until_us <= w->now_us ||
+		    !id_equal(w->node[to].me.id, e->frame.peer.id))
+			continue;
+		if (w->cut[from * w->count + to] || w->cut[to * w->count + from])
+			continue;
+		const bool ping_arrives = rng_below(&w->rng, 1000) >= w->loss_permille;
+
+		if (ping_arrives && rng_below(&w->rng, 1000) >= w->loss_permille)
+			send_to(w, from, 0, event, BYTES(""));
+	}
+}
+
 static inline void carry_log(struct node *n, const struct effect *e)
 {
 	if (strncmp(e->log.text, "isolated", 8) == 0)
@@ -363,6 +383,9 @@ static inline void carry(struct world *w, uint32_t from, const struct effect *e)
 		break;
 	case EFFECT_FRAME:
 		carry_post(w, from, e);
+		break;
+	case EFFECT_CHECK_LINK:
+		carry_check(w, from, e);
 		break;
 	case EFFECT_PUT:
 		if (strcmp(e->disk.file, SEEN_EVENTS_FILE) == 0) {
@@ -498,6 +521,13 @@ static inline void world_freeze(struct world *w, uint32_t i, uint64_t for_us)
 {
 	w->node[i].frozen_us = w->now_us + for_us;
 	world_wake(w, i);
+}
+
+/* Only its process stops. world_freeze() stops the kernel too. */
+static inline void world_stall(struct world *w, uint32_t i, uint64_t for_us)
+{
+	world_freeze(w, i, for_us);
+	w->node[i].acks_until_us = w->now_us + for_us;
 }
 
 static inline void world_cut(struct world *w, uint32_t from, uint32_t to, bool cut)

@@ -9,11 +9,16 @@
 #include <sodium.h>
 
 #include "core/proto/credentials.h"
-#include "core/proto/https_status.h"
+#include "core/proto/enrol_info.h"
+#include "core/proto/https_relay.h"
+#include "core/proto/node_rpc.h"
 #include "core/proto/user_event.h"
 #include "net/node/contact_list.h"
+#include "net/rpc/remote_protocol.h"
 #include "net/transport/hello.h"
+#include "sched/api/invites.h"
 #include "sched/api/jobs.h"
+#include "sched/api/policy.h"
 #include "sched/api/services.h"
 #include "sched/auth/invite_record.h"
 #include "sched/auth/records.h"
@@ -33,6 +38,7 @@
 #include "sched/proto/results/held_results.h"
 #include "sched/store/external/layout.h"
 #include "sched/store/external/peers.h"
+#include "sched/store/raft/raft_message.h"
 #include "sched/worker/spool.h"
 
 enum { ENCODED_MAX = 512 };
@@ -239,6 +245,18 @@ static void standard_input(void **state)
 	       .job = a, .state = JOB_EXECUTING, .step_count = 1, .input_is_withheld = true);
 }
 
+static void health_check(void **state)
+{
+	(void)state;
+	EXPECT(submit_request, "9ca16b9090a0a0a00000000000940191a17817a163", .key = "k",
+	       .spec = {.command = BYTES("\x91\xa1x"), .check = "c"});
+	EXPECT(assignment,
+	       "dc0015c410ff0000000000000000000000000000006566c410ee0000000000000000000000000000"
+	       "00676800000000c40190c40190a0a00000c29401c40391a1781297a0a00000c2a0a163c2a090",
+	       .fence = fence, .attempt = attempt, .command = BYTES("\x91\xa1x"),
+	       .env = BYTES("\x90"), .options.supervision.check = BYTES("c"));
+}
+
 static void job_records(void **state)
 {
 	/* The second has the same job, from before its end reason and archived state were stored. */
@@ -299,6 +317,10 @@ static void job_records(void **state)
 	expect_output("92c39a010402c410aa00000000000000000000000000000003050607089109");
 	EXPECT(idempotency_record, "93c410aa0000000000000000000000000000000102", .job = a,
 	       .digest = 1, .expires_us = 2);
+	EXPECT(idempotency_record,
+	       "98c410aa00000000000000000000000000000001020000c41000000000000000000000000000000000a"
+	       "177c3",
+	       .job = a, .digest = 1, .expires_us = 2, .warning = "w", .is_unfinished = true);
 	EXPECT(service_record, "940102a174a16f", .uid = 1, .updated_us = 2, .text = BYTES("t"),
 	       .owner = "o");
 	EXPECT(calendar_record,
@@ -346,6 +368,10 @@ static void cluster_records(void **state)
 	       "c3a163c410aa000000000000000000000000000000",
 	       .hash = {{7}}, .roles = 1, .uses = 2, .used = 3, .created_us = 4, .expires_us = 5,
 	       .revoked = true, .creator = "c", .nodes = bytes_of(&a, sizeof(a)));
+	EXPECT(invite_record,
+	       "9cc42007000000000000000000000000000000000000000000000000000000000000000300000000"
+	       "c2a0c400a0a0c410aa000000000000000000000000000000",
+	       .hash = {{7}}, .roles = INVITE_ANY_ROLE, .schedulers = bytes_of(&a, sizeof(a)));
 }
 
 static void spool_files(void **state)
@@ -408,6 +434,38 @@ static void external_store_records(void **state)
 	assert_true(contacts.items[0].roles == 1 && contacts.items[0].renewed_us == 2);
 }
 
+static void embedded_store_messages(void **state)
+{
+	static const char voters[] =
+		"\x91\x98\xc4\x10\xaa\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0"
+		"\xc4\x10\xbb\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\xc3\xc3\0\0\xc2\xc2";
+
+	(void)state;
+	EXPECT(raft_message,
+	       "dc00160bc4100000000000000000000000000000000000c410000000000000000000000000000000"
+	       "00c4100000000000000000000000000000000000000000c2c2000000000000c3c2c2c307",
+	       .kind = RAFT_HELLO_RESPONSE,
+	       .hello = {.is_agent = true, .is_unhealthy = true, .uptime_s = 7});
+	EXPECT(raft_message,
+	       "9e32c4100000000000000000000000000000000000c41000000000000000000000000000000000c4"
+	       "1000000000000000000000000000000000000000010203c2c290",
+	       .kind = RAFT_PROBE_RESPONSE,
+	       .probe_response = {.token = 1, .last_index = 2, .last_term = 3});
+	EXPECT(raft_message,
+	       "9f32c4100000000000000000000000000000000000c41000000000000000000000000000000000c4"
+	       "1000000000000000000000000000000000000000010203c2c290c42c9198c410aa00000000000000"
+	       "0000000000000000c410bb000000000000000000000000000000c3c30000c2c2",
+	       .kind = RAFT_PROBE_RESPONSE,
+	       .probe_response = {.token = 1,
+				  .last_index = 2,
+				  .last_term = 3,
+				  .voters = bytes_of(voters, sizeof(voters) - 1)});
+	EXPECT(recovery_request, "93c30792a27331a27332", .execute = true, .digest = 7,
+	       .name_count = 2, .names = {"s1", "s2"});
+	EXPECT(recovery_request, "94c20791a161c3", .digest = 7, .name_count = 1, .names = {"a"},
+	       .force = true);
+}
+
 static void node_messages(void **state)
 {
 	(void)state;
@@ -430,6 +488,16 @@ static void node_messages(void **state)
 	       "0169c40162",
 	       .key = {9}, .roles = 1, .saved_digest = 2, .invite = BYTES("i"),
 	       .bundle = BYTES("b"));
+	EXPECT(credentials_request,
+	       "97c420090000000000000000000000000000000000000000000000000000000000000001c40000c4"
+	       "00c400c3",
+	       .key = {9}, .roles = 1, .or_spare = true);
+	EXPECT(invite_request,
+	       "99a0c420070000000000000000000000000000000000000000000000000000000000000001"
+	       "0000c410aa000000000000000000000000000000a0a0c3",
+	       .hash = {{7}}, .roles = 1, .node = a, .or_spare = true);
+	EXPECT(enrol_info, "9403a16590c3", .scheduler_count = 3, .store = "e",
+	       .takes_spares = true);
 	EXPECT(https_settings,
 	       "97c4200900000000000000000000000000000000000000000000000000000000000000a173a16ea1"
 	       "6da163a16ba170",
@@ -438,6 +506,19 @@ static void node_messages(void **state)
 	EXPECT(https_status, "9703a175a166a16309a165c3", .state = HTTPS_FAILED, .url = "u",
 	       .fingerprint = "f", .ca_pem = "c", .expires_us = 9, .error = "e",
 	       .failure_is_warning = true);
+	EXPECT(https_settings,
+	       "99c4200000000000000000000000000000000000000000000000000000000000000000a0a0a0a0a0a0"
+	       "c4200900000000000000000000000000000000000000000000000000000000000000c3",
+	       .relay_key = {9}, .is_relay = true);
+	EXPECT(https_status, "9902a0a0a000a0c2a16e07", .state = HTTPS_LISTENING,
+	       .certified_name = "n", .relay_key_id = 7);
+	EXPECT(https_status_request, "91c3", .sender_has_changed = true);
+	EXPECT(https_schedulers, "919192c406c0000201911fa16e", .count = 1,
+	       .items = {{.addr = addr, .certified_name = "n"}});
+	EXPECT(https_relay_record,
+	       "92cd1f90c4200900000000000000000000000000000000000000000000000000000000000000",
+	       .port = 8080, .key = {9});
+	EXPECT(remote_news, "92a173a161", .schedulers = "s", .answering = "a");
 }
 
 static void user_events(void **state)
@@ -474,6 +555,21 @@ static void user_events(void **state)
 		"c3c40170");
 }
 
+static void cluster_policy(void **state)
+{
+	(void)state;
+	EXPECT(policy_record, "92a96c656173655f733d393c", .settings = BYTES("lease_s=9"),
+	       .former_lease_s = 60);
+	EXPECT(policy_change, "91a96c656173655f733d39", .settings = BYTES("lease_s=9"));
+	EXPECT(policy_status, "93a96c656173655f733d39a96c656173655f733d38a172",
+	       .settings = BYTES("lease_s=9"), .edits = BYTES("lease_s=8"), .refusal = "r");
+	EXPECT(attach_response,
+	       "9fc410ff0000000000000000000000000000006566c3c201a17202a164c2c2c2c2c2"
+	       "a96c656173655f733d39",
+	       .fence = fence, .accepted = true, .lease_ms = 1, .serial = 2, .reason = "r",
+	       .config_diff = "d", .policy = BYTES("lease_s=9"));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -482,12 +578,15 @@ int main(void)
 		cmocka_unit_test(output_protocol),
 		cmocka_unit_test(session_protocol),
 		cmocka_unit_test(standard_input),
+		cmocka_unit_test(health_check),
 		cmocka_unit_test(job_records),
 		cmocka_unit_test(cluster_records),
+		cmocka_unit_test(cluster_policy),
 		cmocka_unit_test(spool_files),
 		cmocka_unit_test(external_store_records),
 		cmocka_unit_test(node_messages),
 		cmocka_unit_test(user_events),
+		cmocka_unit_test(embedded_store_messages),
 	};
 
 	buffer_init(&out, ENCODED_MAX);

@@ -48,11 +48,13 @@ enum store_mode {
 };
 
 struct fake {
+	uint32_t own_lease_s; /* 0: it tells none */
 	struct id id;
 	uint64_t boot, link, serial;
 	uint8_t machine_boot[16];
 	uint32_t slots;
 	struct resources capacity;
+	struct own_jobs_only own_jobs_only;
 	uint32_t can_hold;       /* its capabilities beyond EXEC_CAPS_ALWAYS */
 	uint32_t lacks;          /* capabilities that it does not announce */
 	uint32_t schema_version; /* 0 for SCHEMA_LATEST */
@@ -216,6 +218,7 @@ static void fake_attach(struct world *w, struct fake *f)
 				   .serial = ++f->serial,
 				   .slots = f->slots,
 				   .capacity = f->capacity,
+				   .own_jobs_only = f->own_jobs_only,
 				   .complete = f->whole,
 				   .schema_version =
 					   f->schema_version ? f->schema_version : SCHEMA_LATEST,
@@ -224,6 +227,9 @@ static void fake_attach(struct world *w, struct fake *f)
 	struct buffer b;
 	enum err err;
 
+	if (f->own_lease_s)
+		snprintf(a.shared_settings, sizeof(a.shared_settings), "lease_s=%u",
+			 f->own_lease_s);
 	memcpy(a.machine_boot, f->machine_boot, 16);
 	memcpy(a.held, f->held, a.held_count * sizeof(struct held_attempt));
 	buffer_init(&b, FRAME_MAX);
@@ -656,8 +662,7 @@ static struct director *world_director(struct world *w, uint8_t n, uint32_t jobs
 					 .store_key = world_store_key,
 					 .lease_ms = LEASE_MS,
 					 .jobs_max = jobs_max,
-					 .history_max = w->history_max,
-					 .hold_timeout_s = 900};
+					 .history_max = w->history_max};
 
 	return director_open(&config, w->kv);
 }

@@ -65,6 +65,7 @@ struct world {
 	bool keeper_mute;    /* its words wait for nobody: they are dropped */
 	uint32_t spawns;
 	struct self_test self_test;      /* of the next keeper */
+	struct self_test isolation_test; /* likewise */
 	uint32_t can_hold;               /* of its keepers: a set of terms */
 	uint64_t room;                   /* that the disk has left; 0: not known */
 	uint32_t secrets;                /* that the last child was given, in bytes */
@@ -83,6 +84,7 @@ struct world {
 	struct hooks_config hooks;
 	uint32_t output_keep_s;
 	void (*on_fetch)(struct world *w, const struct effect *effect);
+	void (*on_spawn)(const struct spawn_request *spawn);
 };
 
 static const struct id self = {{9}}, anna = {{1}}, bert = {{2}};
@@ -210,6 +212,10 @@ static void keeper_does(struct world *w)
 				continue;
 			}
 			w->spawns++;
+			if (w->on_spawn)
+				w->on_spawn(&f->spawn);
+			if (f->spawn.joins_attempt)
+				continue; /* the keeper expects no answer */
 			w->secrets = (uint32_t)f->spawn.secrets.len;
 			for (const char *const *v = f->spawn.env; *v; v++)
 				if (!strncmp(*v, "WITAN_EPOCH=", 12))
@@ -263,10 +269,12 @@ static void to_keeper(struct world *w, struct bytes body)
 	}
 	if (w->keeper == NULL) {
 		w->keepers++;
-		w->keeper = keeper_open(&(struct keeper_config){.now_us = w->now_us,
-								.cgroup = "",
-								.capabilities = w->can_hold,
-								.self_test = w->self_test});
+		w->keeper =
+			keeper_open(&(struct keeper_config){.now_us = w->now_us,
+							    .cgroup = "",
+							    .capabilities = w->can_hold,
+							    .self_test = w->self_test,
+							    .isolation_test = w->isolation_test});
 		e.agent.up = true;
 		keeper_gets(w, &e);
 	}

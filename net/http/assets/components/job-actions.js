@@ -32,6 +32,7 @@ const ACTIONS = [
     pointless: (job) => job.state !== 'executing',
     warning: 'This terminates the current step and all its processes, and queues the step again.',
   },
+  { name: 'requeue', pointless: (job) => job.restarts === null || job.state !== 'scheduled' }, // ends the delay
   { name: 'abort', warning: 'This terminates the current step and all its processes. The job can be retried.' },
   {
     name: 'cancel',

@@ -12,7 +12,10 @@ import { table } from './table.js';
 /** @import { View } from '../lib/dom.js' */
 
 /** @type {Record<string, string | undefined>} */
-const CAUSES = { exit_code: 'failed', signal: 'killed', timeout: 'timed out', out_of_memory: 'out of memory' };
+const CAUSES = {
+  exit_code: 'failed', signal: 'killed', timeout: 'timed out', out_of_memory: 'out of memory',
+  check_failed: 'check failed',
+};
 
 /** @param {Attempt} row */
 function outputLink({ attempt }) {

@@ -100,7 +100,7 @@ async function readRemainder(id, query) {
       parts.push(data.base64 ? Uint8Array.from(atob(data.base64), (byte) => byte.charCodeAt(0)) : data.text);
     } else if (name === 'gap') {
       parts.push(`\nwitan: … ${describeGap(data)} …\n`);
-      reason ||= data.reason;
+      if (!data.trimmed) reason ||= data.reason;
     } else if (name === 'failure') {
       throw new Error(data.error.message);
     } else if (name === 'end') {

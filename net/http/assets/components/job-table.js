@@ -1,6 +1,6 @@
 // The list of jobs that several pages show.
 import { h } from '../lib/dom.js';
-import { number, owner, shortId } from '../lib/format.js';
+import { number, owner, plural, shortId } from '../lib/format.js';
 import { displayState, failedElements, jobTitle, runTime } from '../lib/job.js';
 import { href } from '../lib/router.js';
 import { mayRun } from '../lib/session.js';
@@ -36,7 +36,8 @@ function progress(job) {
 
 /** @param {Job} job */
 function nameCell(job) {
-  const details = [job.number && !job.array_id && `n${job.number}`, job.kind, job.line, progress(job)];
+  const details = [job.number && !job.array_id && `n${job.number}`, job.kind, job.line,
+    job.restarts !== null && `always, ${plural(job.restarts, 'restart')}`, progress(job)];
   return [
     h('a', { href: href('jobs', job.id) }, jobTitle(job)),
     h('small', {}, h('code', {}, shortId(job.id)), details.map((detail) => (detail ? [' · ', detail] : null))),

@@ -12,7 +12,7 @@ const STATES_BY_TONE = Object.entries({
     'cancelling', 'uncoupled', 'failed-over', 'held', 'reconnecting', 'warning', 'needs attention'],
   bad: ['unavailable', 'dead', 'disconnected', 'incompatible', 'unhealthy', 'failed', 'failing',
     'aborted', 'no-director', 'no-quorum', 'loss-unconfirmed', 'fault', 'killed', 'timed out', 'out of memory',
-    'lost', 'critical', 'error'],
+    'check failed', 'lost', 'critical', 'error'],
 });
 
 /** @param {string} state */

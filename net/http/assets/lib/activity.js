@@ -16,7 +16,7 @@ const SIZED_LANES_MAX = 32;
 const START_DELAY_MS = 2000; // the plan counts from a job's assignment, and its timeout from its start
 /** The colours are numbered from 0. Further owners share the colour with this number. */
 export const COLOURS = 8;
-const FAILURES = ['exit_code', 'signal', 'timeout', 'out_of_memory', 'lost'];
+const FAILURES = ['exit_code', 'signal', 'timeout', 'out_of_memory', 'check_failed', 'lost'];
 
 /** @param {Span} span */
 export const hasFailed = ({ source }) => FAILURES.includes(source.cause ?? '');

@@ -43,7 +43,8 @@ import { live } from './live.js';
  * @typedef {Execution & Outcome & {id: string, worker_id: string?, reason: string?, failure: string?,
  *   user: string?, uid: number, priority: number, step: number?, step_count: number,
  *   submitted_at: string, array: JobArray?, array_id: string?, array_index: number?,
- *   kind: string?, line: string?, number: number?, account: string?, group: string?}} Job
+ *   kind: string?, line: string?, number: number?, account: string?, group: string?,
+ *   fence: number?, restarts: number?}} Job
  * @typedef {Job & {signal: number?, cpu_time_ms: number?, peak_memory_bytes: number?, download: string?,
  *   results: string?, results_expire_at: string?,
  *   checkpoint_attempt: number?, checkpoint_bytes: number?, checkpoint_reason: string?,

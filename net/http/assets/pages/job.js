@@ -108,6 +108,8 @@ function details(job) {
     'Exit code': job.exit_code,
     Signal: job.signal || null,
     Attempt: job.attempt || null,
+    Restarts: job.restarts,
+    Fence: job.worker && job.fence?.toString(),
     ...Object.fromEntries(attributes),
     'Last checkpoint': job.checkpoint_bytes ? `${size(job.checkpoint_bytes)}, attempt ${job.checkpoint_attempt}` : null,
     'Checkpoint problem': job.checkpoint_reason,

@@ -6,11 +6,11 @@
 
 #include "core/base/text.h"
 #include "core/machine/log_event.h"
-#include "sched/api/invites.h"
 #include "sched/director/control/access/access_records.h"
 #include "sched/director/control/access/certified_labels.h"
 #include "sched/director/control/access/login_nodes.h"
 #include "sched/director/control/context.h"
+#include "sched/director/control/role/schema_upgrade.h"
 #include "sched/director/control/txn.h"
 #include "sched/job/records/state_key.h"
 
@@ -90,11 +90,48 @@ static bool put_use(struct director *d, struct invite_record invite, struct id n
 	return invites_put(d, &invite, reply);
 }
 
-bool invites_redeem(struct director *d, struct invite_hash hash, struct id node, uint8_t roles,
+/* Add the node to the invite's schedulers, which then borrow `ids`; or respond and return false. */
+static bool count_scheduler(struct director *d, struct invite_record *invite,
+			    const struct invite_request *request,
+			    struct id ids[INVITE_SCHEDULERS_MAX], const struct reply_target *reply)
+{
+	const struct id node = request->node;
+	const size_t count = invite->schedulers.len / sizeof(node);
+
+	if (invite->roles != INVITE_ANY_ROLE || invite_record_has_scheduler(invite, node))
+		return true;
+	if (!schema_upgrade_reached(d, SCHEMA_SPARES)) {
+		if (!schema_upgrade_is_under_way(d))
+			return true;
+		reply_refuse(d, reply, EXIT_NO_DIRECTOR, ERROR_LEVEL_RISES);
+		return false;
+	}
+	if (count == INVITE_SCHEDULERS_MAX) {
+		reply_refuse(d, reply, EXIT_DENIED,
+			     "only the first five machines may schedule with this invite; another "
+			     "needs one from `witan invite --role scheduler`");
+		return false;
+	}
+	/* Gossip does not show the machines that are still joining. The founder is not in the list. */
+	if (request->or_spare && count + 1 >= SCHEDULERS_WANTED) {
+		reply_refuse(d, reply, EXIT_DENIED, "the invite has admitted enough schedulers");
+		return false;
+	}
+	if (count > 0)
+		memcpy(ids, invite->schedulers.data, invite->schedulers.len);
+	ids[count] = node;
+	invite->schedulers = bytes_of(ids, (count + 1) * sizeof(node));
+	return true;
+}
+
+bool invites_redeem(struct director *d, const struct invite_request *request,
 		    const struct reply_target *reply)
 {
+	const struct invite_hash hash = request->hash;
+	const struct id node = request->node;
 	const char *refusal = "the cluster has no record of this invite" NEW_INVITE_HINT;
 	struct invite_record invite;
+	struct id schedulers[INVITE_SCHEDULERS_MAX];
 	char text[REASON_TEXT_MAX];
 	struct bytes bundle;
 
@@ -105,11 +142,14 @@ bool invites_redeem(struct director *d, struct invite_hash hash, struct id node,
 	}
 	if (invite_record_read(access_records_view(d), invite_id_of(&hash), &invite) &&
 	    sodium_memcmp(invite.hash.b, hash.b, sizeof(hash.b)) == 0)
-		refusal = check_use(d, &invite, node, roles, text);
+		refusal = check_use(d, &invite, node, request->roles, text);
 	if (refusal) {
 		reply_refuse(d, reply, EXIT_DENIED, refusal);
 		return false;
 	}
+	if ((request->roles & ROLE_SCHEDULER) &&
+	    !count_scheduler(d, &invite, request, schedulers, reply))
+		return false;
 	if (!certified_labels_grant(d, node, invite.labels, reply) ||
 	    !login_nodes_grant(d, node, invite.login_users, reply))
 		return false;

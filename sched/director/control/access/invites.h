@@ -5,6 +5,7 @@
  * cause. */
 #pragma once
 
+#include "sched/api/invites.h"
 #include "sched/auth/invite_record.h"
 #include "sched/director/control/reply.h"
 
@@ -15,10 +16,10 @@
  * full. */
 bool invites_put(struct director *d, const struct invite_record *invite,
 		 const struct reply_target *reply);
-/* Stage the invite that `witan init --secure` has printed, unless it exists. */
+/* Stage the invite that `witan init` has printed, unless it exists. */
 void invites_create_first(struct director *d, const struct identity *ca);
-/* Use an invite for `node`, or respond with the refusal and return false. On success the use is
+/* Use an invite for a node, or respond with the refusal and return false. On success the use is
  * staged in access_records_batch(), which must commit before the node gets its credentials. A
  * repeated request from the same node is not another use. */
-bool invites_redeem(struct director *d, struct invite_hash hash, struct id node, uint8_t roles,
+bool invites_redeem(struct director *d, const struct invite_request *request,
 		    const struct reply_target *reply);

@@ -14,6 +14,7 @@
 #include "sched/director/control/context.h"
 #include "sched/director/control/role/failover.h"
 #include "sched/director/control/role/standbys.h"
+#include "sched/director/control/workers/removals.h"
 #include "sched/job/records/state_key.h"
 
 /* The shortest phase. Packets under the previous key arrive, and a new director finds its nodes. */
@@ -70,7 +71,10 @@ bool key_rotation_is_online(const struct worker_entry *node)
 
 bool key_rotation_is_member(const struct director *d, const struct worker_entry *node)
 {
-	return (key_rotation_is_online(node) || node->registered || standbys_find(d, node->id)) &&
+	/* The store drops a replica only after its node's removal has committed. */
+	const bool is_standby = standbys_find(d, node->id) && !removals_has(d, node->id);
+
+	return (key_rotation_is_online(node) || node->registered || is_standby) &&
 	       !trust_is_revoked(&d->config.credentials->trust, node->id);
 }
 

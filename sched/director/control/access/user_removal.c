@@ -150,12 +150,15 @@ static const char *find_heir(const struct removal *r, const char *text, struct p
 	const char *login = text_has_prefix(text, "login:") ? text + strlen("login:") : text;
 	const enum access_role role =
 		principal_name_is_valid(login) ? login_role(r->before, login) : ACCESS_NONE;
+	const struct token_cursor *token = sponsors_find_token(&r->sponsors, login);
 	const struct principal *caller = &r->reply->caller;
 	struct account_record account;
 	struct owner owner;
 
 	if (strcmp(login, r->name) == 0 || is_users_token(r, login))
 		return "that is the user or one of their tokens; choose another owner";
+	if (token && token_record_is_expired(&token->token, r->d->wall_us))
+		return "that token has expired; choose another owner";
 	if (role == ACCESS_VIEWER)
 		return "a viewer may not run jobs; choose an operator or admin";
 	if (role != ACCESS_NONE)
@@ -389,12 +392,13 @@ static_assert((OWNER_KEY_MAX + 2) * (3 * NAMED_TOKENS_MAX + CALENDAR_MAX + SERVI
 
 static void respond_on_commit(const struct removal *r)
 {
-	struct commit_action action = {
-		.kind = ON_COMMIT_REPLY_OK, .reply = *r->reply, .warning = REPETITION_NOTE};
+	struct commit_action action = {.kind = ON_COMMIT_REPLY_OK, .reply = *r->reply};
 	AUTO_BUFFER items = BUFFER_INIT(FRAME_MAX);
 
 	for (uint32_t i = 0; i < REMOVAL_FINDING_COUNT; i++)
 		must_ok(buffer_append(&items, buffer_bytes(&r->found[i])));
+	action.is_unfinished = removal_count_unfinished(buffer_bytes(&items)) > 0;
+	action.warning = action.is_unfinished ? USER_REMOVAL_UNFINISHED : REPETITION_NOTE;
 	buffer_init(&action.body, FRAME_MAX);
 	must_ok(user_removal_encode(&(struct user_removal){.items = buffer_bytes(&items)},
 				    &action.body));

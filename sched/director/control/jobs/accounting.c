@@ -294,6 +294,8 @@ static void end_attempt(struct director *d, const struct job_entry *entry, struc
 	d->accounting->last_end_us = MAX(d->accounting->last_end_us, attempt.ended_us);
 	limit_to_lease(d, entry, report, &attempt);
 	add_charge(d, entry, job, steps, &attempt, report);
+	if (job->spec.always && !job_state_is_ended(job->state))
+		job->always.restarts++;
 	if (job->state == JOB_DONE && job->history.len == 0 && !entry->parent)
 		return;
 	job->history = attempt_history_append(job->history, &attempt, &d->accounting->history);

@@ -22,6 +22,7 @@
 #include "sched/job/launch.h"
 #include "sched/job/records/codec.h"
 #include "sched/job/records/state_key.h"
+#include "sched/job/spec/always_spec.h"
 #include "sched/job/spec/idempotency.h"
 
 /* A start time further in the past is a mistake, not a submission that waited for a director. */
@@ -186,7 +187,7 @@ static void describe_dependency_warning(const struct director *d, struct id id,
 		prerequisite_describe_warning(d, &job, out, PLACEMENT_REASON_MAX);
 }
 
-static void send_job_id(struct director *d, struct id job, const struct reply_target *reply)
+void admission_send_job_id(struct director *d, struct id job, const struct reply_target *reply)
 {
 	struct submit_response response = {.job = job, .position = txn_applied_position(d)};
 
@@ -194,6 +195,23 @@ static void send_job_id(struct director *d, struct id job, const struct reply_ta
 	if (!response.warning[0])
 		describe_dependency_warning(d, job, response.warning);
 	reply_body(reply, ENCODE_BODY(d, submit_response_encode, &response), d->outbox);
+}
+
+/* A script that names a key again, as for a rollback, would take success to mean that its job runs. */
+static bool refuse_ended_always_job(struct director *d, struct id job,
+				    const struct reply_target *reply)
+{
+	const struct job_entry *entry = job_index_find(&d->jobs, job);
+	char text[REASON_TEXT_MAX];
+
+	if (entry && !entry->ended && entry->state != JOB_CANCELLING)
+		return false;
+	snprintf(text, sizeof(text),
+		 "this idempotency key belongs to job %.8s, which has been replaced or cancelled; "
+		 "submit the job without a key, or with a new one",
+		 id_text(job).s);
+	reply_conflict(d, reply, text);
+	return true;
 }
 
 bool admission_deduplicate(struct director *d, const struct submit_request *submit, uint64_t digest,
@@ -226,7 +244,10 @@ bool admission_deduplicate(struct director *d, const struct submit_request *subm
 					"this idempotency key was used for another job");
 			return true;
 		}
-		send_job_id(d, record.job, reply);
+		if (submit->spec.always && idempotency_key_is_chosen(submit->key) &&
+		    refuse_ended_always_job(d, record.job, reply))
+			return true;
+		admission_send_job_id(d, record.job, reply);
 	} else if (timestamped &&
 		   (created_us + keep_us <= now_us || created_us > now_us + keep_us)) {
 		if (!d->admission->skew_logged)
@@ -254,7 +275,7 @@ void admission_find_by_key(struct director *d, const char *key, const struct rep
 			     "that submission is being committed; try again");
 	else if (state_find(d->map, state_key_idempotency(key), &value) &&
 		 idempotency_record_decode(value, &record) == OK && !id_is_none(record.job))
-		send_job_id(d, record.job, reply);
+		admission_send_job_id(d, record.job, reply);
 	else
 		reply_refuse_as(d, reply, EXIT_USAGE, RPC_ERROR_NOT_FOUND, "no job has that key");
 }
@@ -269,6 +290,18 @@ static struct id generate_job_id(struct director *d)
 	return id;
 }
 
+void admission_fill_defaults(const struct director *d, struct job_spec *spec)
+{
+	if (spec->kill_after_ms == 0)
+		spec->kill_after_ms = d->config.kill_after_ms;
+	if (spec->max_output == 0)
+		spec->max_output = d->config.max_output;
+	if (spec->always && spec->max_output == 0)
+		spec->max_output = ALWAYS_OUTPUT_MAX;
+	if (spec->always && spec->lease_ms == 0)
+		spec->lease_ms = ALWAYS_LEASE_MS;
+}
+
 void admission_add_job(struct director *d, const struct submit_request *submit,
 		       const struct principal *owner, uint64_t digest, uint64_t key_expiry_us,
 		       const struct reply_target *reply)
@@ -281,10 +314,8 @@ void admission_add_job(struct director *d, const struct submit_request *submit,
 
 	memcpy(job.owner, owner->name, sizeof(job.owner));
 	memcpy(job.account, owner->account, sizeof(job.account));
-	if (job.spec.kill_after_ms == 0)
-		job.spec.kill_after_ms = d->config.kill_after_ms;
-	if (job.spec.max_output == 0)
-		job.spec.max_output = d->config.max_output;
+	admission_fill_defaults(d, &job.spec);
+	job.always.digest = submit->always_digest;
 	job.progress.is_unread = job_is_array(&job);
 	job_submit(&job);
 	pending->job = job.id;
@@ -362,7 +393,7 @@ void admission_accept_remaining(struct director *d)
 void admission_committed(struct director *d, const struct commit_action *action)
 {
 	d->stats.submitted++;
-	send_job_id(d, action->subject, &action->reply);
+	admission_send_job_id(d, action->subject, &action->reply);
 }
 
 void admission_drop_pending(struct director *d, struct id job)

@@ -50,6 +50,9 @@ const char *admission_check_capacity(const struct director *d, char out[REASON_T
 bool admission_deduplicate(struct director *d, const struct submit_request *submit, uint64_t digest,
 			   uint64_t *key_expiry_us, const struct reply_target *reply);
 
+/* The cluster's defaults, as admission_add_job() applies them. */
+void admission_fill_defaults(const struct director *d, struct job_spec *spec);
+
 /* Create the pending submission of a job that has passed all checks. Copies `submit`. */
 void admission_add_job(struct director *d, const struct submit_request *submit,
 		       const struct principal *owner, uint64_t digest, uint64_t key_expiry_us,
@@ -68,6 +71,9 @@ void admission_accept(struct director *d, struct pending_submit *pending,
 
 /* Accept the pending submissions that this turn did not assign. */
 void admission_accept_remaining(struct director *d);
+
+/* Respond to a submission with a job that has committed. */
+void admission_send_job_id(struct director *d, struct id job, const struct reply_target *reply);
 
 /* The job is durable: send its id to the client. */
 void admission_committed(struct director *d, const struct commit_action *action);

@@ -10,6 +10,7 @@
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/accounting.h"
 #include "sched/director/control/jobs/admission.h"
+#include "sched/director/control/jobs/fences.h"
 #include "sched/director/control/queue/given_back.h"
 #include "sched/director/control/results/checkpoint_loss.h"
 #include "sched/director/control/role/failover.h"
@@ -73,15 +74,20 @@ struct pending_batch *job_attempts_assign(struct director *d, struct job_entry *
 	if (job_size_exceeds(&size, &worker->capacity))
 		job_explain(job, "runs alone on a worker that is too small: %.80s",
 			    fit_too_small_reason(worker, &size).s);
+	if (job->spec.always)
+		job->always.fence = fences_take(d);
 	struct pending_batch *batch = txn_stage_job(d, entry, job);
+
+	if (job->spec.always)
+		fences_stage(d, batch);
 	preassign_mark_if_full(d, entry);
 	failing_workers_assigned(d, entry);
 	if (job_entry_root(entry)->pending_submit)
 		admission_accept(d, job_entry_root(entry)->pending_submit, batch);
 	pending_batch_on_commit(batch, &(struct commit_action){.kind = ON_COMMIT_START_ATTEMPT,
 							       .attempt = job_attempt(job)});
-	leases_extend(d, worker);
-	must(worker->used_slots <= worker->slots + PREASSIGNED_MAX ||
+	leases_extend_for(d, entry);
+	must(entry->is_always || worker->used_slots <= worker->slots + PREASSIGNED_MAX ||
 	     worker->used_slots <= MAX(worker->finishing_slots, 1));
 	return batch;
 }
@@ -101,7 +107,7 @@ struct pending_batch *job_attempts_assign_gang(struct director *d, struct job_en
 	pending_batch_on_commit(batch, &(struct commit_action){.kind = ON_COMMIT_START_STEPS,
 							       .attempt = job_attempt(job)});
 	for (const struct job_entry *task = entry->next_step; task; task = task->next_step) {
-		leases_extend(d, task->worker);
+		leases_extend_for(d, task);
 		failing_workers_assigned(d, task);
 	}
 	return batch;
@@ -208,6 +214,13 @@ static void describe_refusal(const struct job_entry *entry, const struct attempt
 		 report->reason[0] ? report->reason : "no reason");
 }
 
+static void back_off(const struct director *d, struct job *job, const char *reason)
+{
+	job_start_again(job, 0, reason);
+	if (job->state == JOB_SCHEDULED)
+		job->due_us = d->wall_us + job_start_delay_us(job);
+}
+
 void job_attempts_handle_refusal(struct director *d, struct job_entry *entry,
 				 const struct attempt_report *report, const struct peer *peer)
 {
@@ -257,6 +270,8 @@ void job_attempts_handle_refusal(struct director *d, struct job_entry *entry,
 			      report->code == REFUSAL_NO_WORKDIR ? JOB_LOSS_WORKER
 								 : JOB_LOSS_ATTEMPT,
 			      reason, txn_stamp(d), &d->scratch.step_results);
+	else if (job.rejections >= JOB_REFUSALS_MAX && job.spec.always)
+		back_off(d, &job, reason);
 	else if (job.rejections >= JOB_REFUSALS_MAX)
 		job_fail(&job, reason, txn_stamp(d));
 	else if (report->code == REFUSAL_NO_WORKDIR)

@@ -133,6 +133,7 @@ static void send_status(struct director *d, const struct job_view *view,
 		status.block_end = job_spec_block_end(&job.spec, job.step);
 	status.step_names = encode_step_names(d, &job.spec);
 	status.archived_unsuccessful = job.archived_unsuccessful;
+	status.output_is_log = job.spec.always;
 	status.is_gang = job_spec_is_gang(&job.spec) && !job_is_array(&job);
 	status.is_array = job_is_array(&job);
 	status.copy_is_pending = copies.has_pending;

@@ -17,6 +17,7 @@
 #include "sched/director/control/results/result_quota.h"
 #include "sched/director/control/results/result_retention.h"
 #include "sched/director/control/results/unread_output.h"
+#include "sched/director/control/role/failover.h"
 #include "sched/director/control/role/wall_clock.h"
 #include "sched/director/control/txn.h"
 #include "sched/job/spec/idempotency.h"
@@ -303,10 +304,15 @@ static void sweep_keys(struct director *d)
 	}
 }
 
+static bool may_sweep_history(const struct director *d)
+{
+	return !d->retention->history_token && !failover_holds_without_policy(d);
+}
+
 static void retention_turn(struct director *d)
 {
 	must(d->serving);
-	if (!d->retention->history_token)
+	if (may_sweep_history(d))
 		sweep_history(d);
 	result_retention_turn(d);
 	result_quota_turn(d, is_nearly_full(d));
@@ -316,8 +322,7 @@ static void retention_turn(struct director *d)
 
 static uint64_t retention_deadline_us(const struct director *d)
 {
-	const bool may_scan =
-		d->jobs.history.counts[HISTORY_NEEDED] > 0 && !d->retention->history_token;
+	const bool may_scan = d->jobs.history.counts[HISTORY_NEEDED] > 0 && may_sweep_history(d);
 
 	return min_u64(may_scan ? d->retention->needed_scan_us : UINT64_MAX,
 		       result_quota_deadline_us(d));

@@ -116,6 +116,14 @@ static const char *check_spec(const struct director *d, struct owner owner, stru
 	limit_checks_fill_defaults(d, owner, spec);
 
 	const struct job_size size = job_size_of_whole(spec, &named);
+	if (spec->always && job_size_any(&size) &&
+	    limit_is_number(owner_limit(table, entry, LIMIT_PRIORITY))) {
+		snprintf(text, REASON_TEXT_MAX,
+			 "with `always` and reserved resources it would go before all priorities, "
+			 "but %.40s has a limit on priority: see `witan limit show`",
+			 owner_text(d->map, &owner).s);
+		return text;
+	}
 	excess = owner_find_excess(table, entry, NULL, &size);
 	if (excess.bound != BOUND_NONE)
 		return refuse(d, &owner, &excess, excess.name, text);

@@ -9,6 +9,7 @@
 #include "sched/director/control/jobs/job_events.h"
 #include "sched/director/control/txn.h"
 #include "sched/director/model/worker_group.h"
+#include "sched/job/records/attempt_history.h"
 
 void plan_request_read_spec_hints(const struct job_entry *entry, const struct job_spec *spec,
 				  struct job_hints *out)
@@ -20,6 +21,18 @@ void plan_request_read_spec_hints(const struct job_entry *entry, const struct jo
 		       sizeof(out->affinity));
 	if (!spec->affinity[0])
 		out->preferred = spec->exec_options.files.inputs.holder;
+}
+
+/* See placement/kept_room.h. */
+static void read_backoff_hints(const struct job *job, struct job_hints *out)
+{
+	struct past_attempt attempts[ATTEMPT_HISTORY_MAX];
+	const uint32_t count = attempt_history_list(job->history, attempts);
+
+	if (count == 0)
+		return;
+	out->preferred = attempts[count - 1].worker;
+	out->keeps_failing = count > 1 && id_equal(attempts[count - 2].worker, out->preferred);
 }
 
 void plan_request_read_hints(const void *context, const struct job_entry *entry,
@@ -35,6 +48,8 @@ void plan_request_read_hints(const void *context, const struct job_entry *entry,
 						   job_events_allow_preassign(d, entry)};
 	if (has_hints && txn_read_job(d, entry, &job) == OK)
 		plan_request_read_spec_hints(entry, &job.spec, out);
+	if (entry->is_always && entry->state == JOB_SCHEDULED && txn_read_job(d, entry, &job) == OK)
+		read_backoff_hints(&job, out);
 }
 
 struct plan_request plan_request_of(const struct director *d)

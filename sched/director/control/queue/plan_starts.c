@@ -10,6 +10,7 @@
 #include "sched/director/control/queue/gangs.h"
 #include "sched/director/control/txn.h"
 #include "sched/director/control/workers/group_records.h"
+#include "sched/director/placement/always_limits.h"
 #include "sched/director/placement/choice.h"
 #include "sched/job/gang.h"
 
@@ -38,10 +39,13 @@ static bool can_continue(const struct starter *s)
 
 static bool has_room(const struct starter *s, const struct plan_start *start)
 {
+	if (start->job->is_always && !always_limits_allow(&s->d->jobs, start->job->flow))
+		return false;
 	for (uint32_t i = 0; i < start->nodes; i++) {
 		const struct worker_entry *worker = worker_of(s, start, i);
 
-		if (worker->gang_wait_us)
+		if (worker->gang_wait_us ||
+		    (start->job->is_always && worker->always_count >= WORKER_ALWAYS_JOBS_MAX))
 			return false;
 		/* A start before this one has not happened, and it would get that one's slot. */
 		if (start->is_preassigned && worker->used_slots < worker->slots)

@@ -9,6 +9,7 @@
 #include "sched/director/control/reply.h"
 #include "sched/director/control/results/result_quota.h"
 #include "sched/director/placement/avoidance.h"
+#include "sched/director/placement/isolation_fit.h"
 #include "sched/director/placement/placement.h"
 
 /* Workers examined in one check. Flows that wait only for their turn cost about one each. */
@@ -77,10 +78,31 @@ static bool is_attached(const struct director *d, struct id id)
 	return worker && (worker_entry_is_attached(worker) || is_off_for_window(d, worker));
 }
 
+/* A worker that could run the flow's jobs if it could isolate them, or NULL. */
+static const struct worker_entry *find_not_isolating(const struct director *d,
+						     const struct job_flow *flow)
+{
+	const struct placement_requirements req = placement_flow_requirements(&d->workers, flow);
+
+	worker_group_refresh(&d->workers, req.group);
+	for (uint32_t i = 0; i < req.group->member_count; i++) {
+		const struct worker_entry *worker = req.group->members[i].worker;
+
+		if (is_in_service(d, worker) &&
+		    placement_check_attributes(&d->workers, worker, &req) ==
+			    PLACEMENT_CANNOT_ISOLATE)
+			return worker;
+	}
+	return NULL;
+}
+
 /* What an owner's waiting jobs lack. */
 struct owner_waits {
 	uint32_t without_worker;
 	const struct job_entry *example;
+	uint32_t without_isolation;
+	const struct job_flow *unisolated_flow; /* an example of those, and a worker for it */
+	const struct worker_entry *not_isolating;
 	char no_room[REASON_TEXT_MAX]; /* for results; "" if there is room */
 };
 
@@ -88,9 +110,25 @@ static void check_flow(const struct director *d, const struct job_flow *flow,
 		       struct owner_waits *waits, int64_t *visits_left)
 {
 	const struct id pinned = flow->job_class->pinned_worker;
+	const struct worker_entry *not_isolating = NULL;
+	bool has_worker;
 
-	if (id_is_none(pinned) ? !has_usable_workers(d, flow, visits_left)
-			       : !is_attached(d, pinned)) {
+	if (id_is_none(pinned)) {
+		has_worker = has_usable_workers(d, flow, visits_left);
+		if (!has_worker)
+			not_isolating = find_not_isolating(d, flow);
+	} else {
+		const struct worker_entry *worker = worker_table_find(&d->workers, pinned);
+
+		has_worker = is_attached(d, pinned);
+		if (worker && isolation_fit_fails(&d->workers, worker, flow))
+			not_isolating = worker;
+	}
+	if (not_isolating) {
+		waits->without_isolation += flow->job_count;
+		waits->unisolated_flow = flow;
+		waits->not_isolating = not_isolating;
+	} else if (!has_worker) {
 		waits->without_worker += flow->job_count;
 		if (!waits->example)
 			waits->example = (const struct job_entry *)TAILQ_FIRST(&flow->jobs);
@@ -111,6 +149,18 @@ static struct owner_text describe_owner(const struct director *d, const struct o
 	return text;
 }
 
+static void list_lack_of_isolation(const struct director *d, const struct owner_waits *waits,
+				   const char *owner, struct problem_list *list)
+{
+	const struct worker_entry *worker = waits->not_isolating;
+	char name[NAME_MAX_LEN + 1];
+
+	problem_add(list, PROBLEM_CANNOT_ISOLATE, owner, "%u job(s) wait, because %s %.130s; %s",
+		    waits->without_isolation, worker_entry_name(worker, name),
+		    worker->own_jobs_only->cause,
+		    isolation_fit_advice(&d->workers, worker, waits->unisolated_flow).s);
+}
+
 static void list_owner(const struct director *d, const struct owner_entry *owner,
 		       struct problem_list *list, int64_t *visits_left)
 {
@@ -123,10 +173,12 @@ static void list_owner(const struct director *d, const struct owner_entry *owner
 		TAILQ_FOREACH (flow, &submitter->waiting_flows, waiting_link)
 			if (*visits_left > 0)
 				check_flow(d, flow, &waits, visits_left);
-	if (!waits.example && waits.no_room[0] == '\0')
+	if (!waits.example && !waits.not_isolating && waits.no_room[0] == '\0')
 		return;
 	const struct owner_text name = describe_owner(d, owner);
 
+	if (waits.not_isolating)
+		list_lack_of_isolation(d, &waits, name.s, list);
 	if (waits.example)
 		problem_add(list, PROBLEM_NO_WORKER, name.s,
 			    "%u queued job(s) have no usable worker, such as %.8s: %s",

@@ -19,6 +19,7 @@
 #include "sched/director/control/workers/leases.h"
 #include "sched/director/model/role_monitor.h"
 #include "sched/director/placement/gang_fit.h"
+#include "sched/director/placement/isolation_fit.h"
 #include "sched/director/placement/planner.h"
 #include "sched/director/placement/window_fit.h"
 #include "sched/job/spec/dependency.h"
@@ -59,6 +60,12 @@ static const char *pinned_reason(const struct director *d, const struct job_entr
 	char name[NAME_MAX_LEN + 1];
 	enum fit fit = FIT_OK;
 
+	if (worker && isolation_fit_fails(&d->workers, worker, entry->flow)) {
+		snprintf(out, REASON_TEXT_MAX,
+			 "the worker with its working directory cannot isolate it: %.134s",
+			 isolation_fit_advice(&d->workers, worker, entry->flow).s);
+		return out;
+	}
 	if (!obstacle) {
 		const struct job_need need = fit_need_on(worker, &entry->flow->job_class->size);
 

@@ -173,6 +173,18 @@ static void explain_group(const struct director *d, const struct input_group *gr
 			 group->state >= COPY_LOST ? "; submit both jobs again" : "");
 }
 
+struct id inputs_find_unreachable(const struct director *d, const struct job *job)
+{
+	struct input_list list = input_list_open(d->map, job->spec.exec_options.files.inputs.text,
+						 (struct input_cursor){0});
+	struct input_group group;
+
+	while (input_list_next(&list, &group))
+		if (group.state == COPY_UNREACHABLE)
+			return group.input;
+	return id_none;
+}
+
 /* Set the job's bundle if every archive can be read. Counts the jobs that it looks at. */
 static enum input_status list_archives(const struct director *d, struct job *job, uint32_t *count,
 				       struct buffer *env, char reason[JOB_REASON_MAX])

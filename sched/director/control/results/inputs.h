@@ -18,6 +18,8 @@ void inputs_job_committed(struct director *d, const struct job_entry *entry);
 bool inputs_has_dependents(const struct director *d, const struct job_entry *entry);
 /* Whether the job, array or element has succeeded and is an input. A failed one may expire. */
 bool inputs_retain_job(const struct director *d, const struct job_entry *entry);
+/* An input job with results on no node that can be reached, or id_none. */
+struct id inputs_find_unreachable(const struct director *d, const struct job *job);
 /* Why a job whose inputs are pending has to wait. Returns `out`. */
 const char *inputs_wait_reason(const struct director *d, const struct job *job,
 			       char out[JOB_REASON_MAX]);

@@ -12,6 +12,7 @@
 #include "sched/api/file_references.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/reply.h"
+#include "sched/director/control/results/result_copies.h"
 #include "sched/director/control/role/backup_list.h"
 #include "sched/director/control/role/failover.h"
 #include "sched/director/control/role/read_fence.h"
@@ -205,9 +206,13 @@ static void continue_listing(struct director *d, struct backup_session *session)
 	if (session->files.len > start)
 		count_gaps(session,
 			   bytes_of(session->files.data + start, session->files.len - start));
-	if (kv_count(session->unlisted) > 0)
+	if (kv_count(session->unlisted) > 0) {
 		session->phase = BACKUP_LISTING;
-	else if (session->gap_count > 0 && session->expected.refuses_gaps)
+		return;
+	}
+	if (session->gap_count > 0) /* a worker may have the original of a missing copy */
+		result_copies_audit_soon(d);
+	if (session->gap_count > 0 && session->expected.refuses_gaps)
 		refuse_for_gaps(d, session);
 	else
 		send_chunk(d, session);

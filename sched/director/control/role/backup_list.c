@@ -35,15 +35,20 @@ static bool is_missing(const struct director *d, const struct blob_id *id)
 	return d->config.is_unavailable && d->config.is_unavailable(d->config.context, id);
 }
 
-static bool is_any_scheduler_down(const struct director *d)
+/* The command has the id, because a restored scheduler may have taken the name. */
+static struct remedy remedy_for_down_node(const char *role, const char *name, struct id id)
 {
-	for (uint32_t i = 0; i < standbys_count(d); i++)
-		if (!standbys_at(d, i)->reachable)
-			return true;
-	return scheduler_records_any_down(d);
+	struct remedy remedy;
+
+	snprintf(remedy.s, sizeof(remedy.s),
+		 "%s %.*s is down, and may have a copy: start it, or if it will not return, run "
+		 "`witan node remove --force %.8s`",
+		 role, name[0] ? (int)NAME_MAX_LEN : 8, name[0] ? name : id_text(id).s,
+		 id_text(id).s);
+	return remedy;
 }
 
-static struct remedy remedy_for_copy(const struct result_copy *copy, const struct job *job)
+static struct remedy remedy_for_lost_copy(const struct job *job)
 {
 	/* An element without result files cannot be asked to delete its output. */
 	const bool is_arrays =
@@ -51,10 +56,28 @@ static struct remedy remedy_for_copy(const struct result_copy *copy, const struc
 	struct remedy remedy;
 
 	snprintf(remedy.s, sizeof(remedy.s),
-		 "%sto give it up, save what is left once the %s has ended, and run `witan job "
+		 "to give it up, save what is left once the %s has ended, and run `witan job "
 		 "delete-results %s`",
-		 copy->state == COPY_UNREACHABLE ? "start its worker if that is down, or " : "",
 		 is_arrays ? "array" : "job", id_text(is_arrays ? job->array_id : job->id).s);
+	return remedy;
+}
+
+/* Nobody is advised to give up a file until its worker has been asked for the original, or was removed. */
+static struct remedy remedy_for_copy(const struct director *d, const struct result_copy *copy,
+				     const struct job *job)
+{
+	const struct worker_entry *worker = worker_table_find(&d->workers, copy->worker);
+
+	if (copy->state >= COPY_LOST || !worker || !worker->registered)
+		return remedy_for_lost_copy(job);
+	if (!worker_entry_is_attached(worker))
+		return remedy_for_down_node("worker", worker->name, worker->id);
+	struct remedy remedy;
+
+	snprintf(remedy.s, sizeof(remedy.s),
+		 "the director is asking worker %s for the original, so repeat the backup in a few "
+		 "seconds",
+		 worker->name);
 	return remedy;
 }
 
@@ -97,11 +120,16 @@ static void add_missing(struct buffer *list, const struct blob_id *id, const cha
 }
 
 /* Nobody is advised to give up a file that a scheduler may return with. */
-static const char *unless_scheduler_is_down(const struct director *d, const char *remedy)
+static struct remedy unless_scheduler_is_down(const struct director *d, struct remedy remedy)
 {
-	if (!is_any_scheduler_down(d))
-		return remedy;
-	return "start the scheduler that is down, or run `witan node remove` if it will not return";
+	struct scheduler_record down;
+
+	if (scheduler_records_find_down(d, &down))
+		return remedy_for_down_node("scheduler", down.name, down.id);
+	for (uint32_t i = 0; i < standbys_count(d); i++)
+		if (!standbys_at(d, i)->reachable)
+			return remedy_for_down_node("scheduler", "", standbys_at(d, i)->node);
+	return remedy;
 }
 
 static void add_missing_copy(const struct director *d, const struct result_copy *copy,
@@ -117,7 +145,7 @@ static void add_missing_copy(const struct director *d, const struct result_copy 
 	/* The copy's record is released only some time after the remedy was followed. */
 	if (need.verdict == FILE_NEEDED || need.is_pinned)
 		add_missing(list, &copy->blob, needed_by,
-			    unless_scheduler_is_down(d, remedy_for_copy(copy, &job).s));
+			    unless_scheduler_is_down(d, remedy_for_copy(d, copy, &job)).s);
 }
 
 static void add_missing_of_job(const struct director *d, const struct job *job,
@@ -129,7 +157,7 @@ static void add_missing_of_job(const struct director *d, const struct job *job,
 	if (job_state_is_ended(job->state) &&
 	    (!entry || !file_is_needed(d, entry, FILE_CHECKPOINT)))
 		return;
-	add_missing(list, id, needed_by, unless_scheduler_is_down(d, remedy_for_job(job).s));
+	add_missing(list, id, needed_by, unless_scheduler_is_down(d, remedy_for_job(job)).s);
 }
 
 static void add_missing_of_row(const struct director *d, struct bytes key, struct bytes record,
@@ -147,7 +175,7 @@ static void add_missing_of_row(const struct director *d, struct bytes key, struc
 		add_missing_of_job(d, &job, id, holder.s, list);
 	else
 		add_missing(list, id, holder.s,
-			    unless_scheduler_is_down(d, remedy_for_stored_job(kind, name).s));
+			    unless_scheduler_is_down(d, remedy_for_stored_job(kind, name)).s);
 }
 
 /* --- The list --- */

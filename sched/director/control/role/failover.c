@@ -133,7 +133,8 @@ uint32_t failover_local_attempts(const struct director *d)
 {
 	const struct worker_entry *worker = worker_table_find(&d->workers, d->config.self);
 
-	return worker ? worker_entry_job_count(worker) : 0;
+	/* A job with `always` never ends, and outlasts the change of director. */
+	return worker ? worker_entry_job_count(worker) - worker->always_count : 0;
 }
 
 const struct generation_origin *failover_generation_origin(const struct director *d)
@@ -149,6 +150,11 @@ const struct role_record *failover_role(const struct director *d)
 const struct held_record *failover_hold(const struct director *d)
 {
 	return d->failover->holding ? &d->failover->held : NULL;
+}
+
+bool failover_holds_without_policy(const struct director *d)
+{
+	return d->failover->holding && d->config.lacks_stored_policy;
 }
 
 bool failover_has_marker(const struct director *d)
@@ -641,7 +647,7 @@ void failover_handle_shutdown(struct director *d, const struct notification *not
 	if (f->holding) {
 		start_transfer(d); /* keep the other node's marker */
 	} else if (!notification->stop.hand_over) {
-		start_marking(d, d->config.self, d->config.hold_timeout_s * UINT64_C(1000000));
+		start_marking(d, d->config.self, notification->stop.hold_s * UINT64_C(1000000));
 	} else if (standby) {
 		handover->target = standby->node;
 		start_marking(d, standby->node, HANDOVER_MARKER_TTL_US);

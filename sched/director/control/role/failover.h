@@ -98,6 +98,8 @@ const struct generation_origin *failover_generation_origin(const struct director
 const struct role_record *failover_role(const struct director *d);
 /* The marker of the node for which this one holds the role, or NULL. */
 const struct held_record *failover_hold(const struct director *d);
+/* Whether it holds the role without a stored policy, so that its settings may not be the director's. */
+bool failover_holds_without_policy(const struct director *d);
 bool failover_has_marker(const struct director *d);
 /* Whether the role record has yet to be staged. */
 bool failover_is_taking_role(const struct director *d);

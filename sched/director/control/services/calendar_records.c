@@ -22,6 +22,35 @@ bool calendar_records_read_fired(const struct director *d, const char *name,
 	       fired_record_decode(record, out) == OK;
 }
 
+/* Empty if there will be no such record once all batches have committed. */
+static struct bytes find_staged(const struct director *d, struct state_key key)
+{
+	const struct pending_batch *pending;
+	struct bytes value;
+
+	if (!state_find(d->map, key, &value))
+		value = BYTES("");
+	TAILQ_FOREACH (pending, &d->batches.list, link)
+		batch_find(&pending->batch, state_key_bytes(&key), &value);
+	return value;
+}
+
+bool calendar_records_read_staged(const struct director *d, const char *name,
+				  struct calendar_record *out)
+{
+	const struct bytes record = find_staged(d, state_key_named(STATE_CALENDAR, name));
+
+	return record.len > 0 && calendar_record_decode(record, out) == OK;
+}
+
+bool calendar_records_read_staged_fired(const struct director *d, const char *name,
+					struct fired_record *out)
+{
+	const struct bytes record = find_staged(d, state_key_named(STATE_FIRED, name));
+
+	return record.len > 0 && fired_record_decode(record, out) == OK;
+}
+
 void calendar_records_stage(struct director *d, struct pending_batch *batch, const char *name,
 			    const struct calendar_record *record)
 {

@@ -20,6 +20,13 @@ bool calendar_records_read(const struct director *d, const char *name, struct ca
 bool calendar_records_read_fired(const struct director *d, const char *name,
 				 struct fired_record *out);
 
+/* The same two with the uncommitted changes, which a change that starts from the committed record
+ * would undo. `out` borrows until the next write is staged. */
+bool calendar_records_read_staged(const struct director *d, const char *name,
+				  struct calendar_record *out);
+bool calendar_records_read_staged_fired(const struct director *d, const char *name,
+					struct fired_record *out);
+
 void calendar_records_stage(struct director *d, struct pending_batch *batch, const char *name,
 			    const struct calendar_record *record);
 

@@ -17,6 +17,7 @@
 #include "sched/director/control/services/calendar_overlap.h"
 #include "sched/director/control/services/calendar_records.h"
 #include "sched/director/control/services/service_records.h"
+#include "sched/job/spec/always_spec.h"
 
 #define ZONE_RELOAD_INTERVAL_S 43200 /* the files change a few times a year */
 #define ZONE_FILE_MAX          (64u << 10)
@@ -81,6 +82,8 @@ const char *calendar_runner_check_job(const struct director *d, const struct job
 		return "a calendar job cannot depend on other jobs; remove `after`";
 	if (spec->exec_options.files.inputs.text.len > 0)
 		return "a calendar job cannot depend on other jobs; remove `input`";
+	if (spec->always)
+		return ERROR_ALWAYS_IN_CALENDAR;
 	return admission_check_job(d, spec, reason, code);
 }
 

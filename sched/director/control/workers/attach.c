@@ -14,6 +14,7 @@
 #include "sched/director/control/results/result_copies.h"
 #include "sched/director/control/results/result_quota.h"
 #include "sched/director/control/role/failover.h"
+#include "sched/director/control/role/stored_policy.h"
 #include "sched/director/control/txn.h"
 #include "sched/director/control/workers/announce.h"
 #include "sched/director/control/workers/drains.h"
@@ -58,6 +59,10 @@ static void send_response(struct director *d, const struct peer *peer, uint64_t 
 	response.checks_results = true;
 	response.knows_joins_drained = true;
 	response.knows_data_loss = true;
+	if (worker)
+		response.lease_ms = leases_ordinary_ms(d, worker);
+	if (response.accepted)
+		response.policy = stored_policy_text(d);
 	response.has_no_attempts = worker && worker->keeper_problem && !worker_jobs_first(worker);
 	snprintf(response.reason, sizeof(response.reason), "%s", reason);
 	if (response.accepted && worker && worker->config_mismatch)
@@ -233,9 +238,14 @@ static void compare_settings(struct director *d, struct worker_entry *worker,
 			     const struct attach_request *attach)
 {
 	char reason[CONFIG_DIFF_MAX], name[NAME_MAX_LEN + 1];
-	bool differs =
-		config_compat_differs(attach->shared_settings, d->config.compat_settings, reason);
+	char own[SHARED_SETTINGS_MAX];
 
+	memcpy(own, d->config.compat_settings, sizeof(own));
+	if (d->config.lacks_stored_policy)
+		text_append(own, sizeof(own), " lease_s=%u", d->config.lease_ms / 1000);
+	const bool differs = config_compat_differs(attach->shared_settings, own, reason);
+
+	worker->own_lease_ms = config_compat_lease_ms(attach->shared_settings);
 	worker_table_set_config_mismatch(&d->workers, worker, reason);
 	if (differs)
 		outbox_log(d->outbox, LOG_LEVEL_WARN,
@@ -340,6 +350,7 @@ void attach_handle_request(struct director *d, const struct event *event)
 	if (worker->attach_serial > 0 && (worker->boot != attach.boot || worker->unhealthy))
 		failing_workers_try_again(d, worker);
 	worker_entry_attach(worker, &attach, peer, d->now_us);
+	worker_table_set_own_jobs_only(&d->workers, worker, &attach.own_jobs_only);
 	if (registered)
 		drains_check_rename(d, worker);
 	else

@@ -41,10 +41,11 @@ static struct owner_entry *owner_of_entry(const struct job_entry *entry)
 	return entry->flow->submitter->owner;
 }
 
-/* Such commands often test the machine, and are meant to fail on some. */
-static bool is_exec(const struct job_entry *entry)
+/* The commands of `witan exec` often test the machine, and are meant to fail on some. A job with `always` has
+ * its own backoff. */
+static bool is_ignored(const struct job_entry *entry)
 {
-	return entry->flow->job_class->size.never_preempts;
+	return entry->flow->job_class->size.never_preempts || entry->is_always;
 }
 
 static struct job_origin origin_of(const struct director *d, const struct job_entry *entry)
@@ -260,7 +261,7 @@ static bool was_quick(const struct attempt_report *report)
 bool failing_workers_observe(struct director *d, const struct job_entry *entry,
 			     const struct job *job, const struct attempt_report *report)
 {
-	if (is_exec(entry))
+	if (is_ignored(entry))
 		return false;
 	if (report->code == 0 && report->signal == 0) {
 		if (!is_task(entry) && is_last_step(entry, job))
@@ -308,7 +309,7 @@ void failing_workers_assigned(struct director *d, const struct job_entry *entry)
 		failure_streaks_find_pause(&owner->streaks, entry->worker_id);
 
 	owner->streaks.was_used = true;
-	if (pause && !is_exec(entry) && !is_exempt(pause, origin_of(d, entry)))
+	if (pause && !is_ignored(entry) && !is_exempt(pause, origin_of(d, entry)))
 		set_state(d, owner, pause, STREAK_ON_TRIAL);
 }
 
@@ -316,7 +317,7 @@ void failing_workers_assigned(struct director *d, const struct job_entry *entry)
 
 static bool counts_for(const struct job_entry *entry, const struct owner_entry *owner)
 {
-	return owner_of_entry(entry) == owner && !is_exec(entry);
+	return owner_of_entry(entry) == owner && !is_ignored(entry);
 }
 
 /* Returns whether a job that has run for a minute ends the streak. */

@@ -7,6 +7,7 @@
 #include "core/base/must.h"
 #include "core/base/text.h"
 #include "core/proto/credentials.h"
+#include "sched/auth/account_records.h"
 #include "sched/auth/owner.h"
 #include "sched/auth/records.h"
 #include "sched/director/control/context.h"
@@ -28,10 +29,15 @@ bool launch_tickets_are_possible(const struct director *d)
 	return d->config.credentials != NULL && trust_is_secure(&d->config.credentials->trust);
 }
 
-/* By the role of today. */
-static bool is_admin(const struct director *d, uint32_t uid, const char *login)
+/* By the role of today. A removed user's name may have gone to someone who does not own the record. */
+static bool is_admin(const struct director *d, uint32_t uid, const char *login, const char *account)
 {
-	return login[0] ? login_role(d->map, login) == ACCESS_ADMIN : uid == 0;
+	if (!login[0])
+		return uid == 0;
+	const struct owner owner = owner_of(d->map, uid, login, account);
+	const struct principal holder = login_principal(d->map, login);
+
+	return owner_is_caller(&owner, &holder) && login_role(d->map, login) == ACCESS_ADMIN;
 }
 
 /* Its author could change it at any time, and so use the account of anyone who runs it. */
@@ -40,7 +46,7 @@ bool launch_tickets_trust_service(const struct director *d, const char *name, co
 	struct service_record service;
 
 	return service_records_read(d, name, &service) &&
-	       (is_admin(d, service.uid, service.owner) ||
+	       (is_admin(d, service.uid, service.owner, service.account) ||
 		strcmp(OWNER_OF(d->map, &service).key, owner_key) == 0);
 }
 
@@ -75,7 +81,7 @@ static bool choose_account(const struct director *d, uint32_t capabilities, cons
 	ticket->admin = user[0] != '\0';
 	if (ticket->admin) { /* The owner counts, not the author: anyone may run an admin's service. */
 		snprintf(ticket->account, sizeof(ticket->account), "%s", user);
-		return is_admin(d, job->uid, job->owner);
+		return is_admin(d, job->uid, job->owner, job->account);
 	}
 	snprintf(ticket->account, sizeof(ticket->account), "%s", job_account(d->map, job).s);
 	return !stays_isolated(job) && strcmp(ticket->account, ROOT_ACCOUNT) != 0;

@@ -12,6 +12,11 @@
 /* A check visits every worker, so it waits for the confirmations of others. */
 #define RECHECK_US UINT64_C(1000000)
 
+/* The longest extensions of an attempt's own lease. With the default lease, the first leaves the next agent
+ * 10 s to renew it before SIGTERM. */
+#define OWN_RESTART_MS 12000u
+#define OWN_OUTAGE_MS  90000u
+
 struct lease_extension_state {
 	uint64_t announced_until_us; /* an outage is expected before then */
 	uint64_t last_serial;
@@ -46,24 +51,45 @@ static bool is_enabled(const struct director *d)
 	return d->config.planned_outage_grace_ms > d->config.lease_ms;
 }
 
-static void stage_extension(struct director *d, struct worker_entry *worker)
+static void stage_extension(struct director *d, struct worker_entry *worker, uint32_t length_ms)
 {
-	if (worker->extension_ms < d->config.planned_outage_grace_ms)
-		worker->extension_ms = d->config.planned_outage_grace_ms;
+	if (worker->extension_ms < length_ms)
+		worker->extension_ms = length_ms;
 	worker->extension.phase = EXTENSION_STAGED;
 	worker_registry_update(d, worker, ON_COMMIT_EXTEND_LEASE);
+}
+
+static bool has_own_lease(const struct worker_entry *worker)
+{
+	for (const struct job_entry *entry = worker_jobs_first(worker); entry;
+	     entry = worker_jobs_next(entry))
+		if (entry->lease_ms > 0)
+			return true;
+	return false;
+}
+
+uint32_t lease_extension_own_ms(const struct worker_entry *worker)
+{
+	return (uint32_t)min_u64(worker->extension_ms,
+				 worker->extends_own_for_outage ? OWN_OUTAGE_MS : OWN_RESTART_MS);
 }
 
 /* Returns whether the worker needs nothing more. */
 static bool extend(struct director *d, struct worker_entry *worker)
 {
+	const enum extension_phase phase = worker->extension.phase;
+	const bool own_is_short = !worker->extends_own_for_outage && has_own_lease(worker);
+
 	if (worker_entry_job_count(worker) == 0 || !worker->registered ||
-	    worker->extension.phase == EXTENSION_GRANTED)
+	    (phase == EXTENSION_GRANTED && !own_is_short))
 		return true;
 	if (!worker_entry_is_attached(worker))
 		return !worker_entry_is_live(worker);
-	if (worker->extension.phase == EXTENSION_NONE && worker->pending_writes == 0)
-		stage_extension(d, worker);
+	/* The commit of an earlier write would let a grant go out before this one has committed. */
+	if ((phase == EXTENSION_NONE || own_is_short) && worker->pending_writes == 0) {
+		worker->extends_own_for_outage |= own_is_short;
+		stage_extension(d, worker, d->config.planned_outage_grace_ms);
+	}
 	return false;
 }
 
@@ -99,13 +125,25 @@ bool lease_extension_announce_outage(struct director *d)
 	return waiting == 0;
 }
 
+/* 0 if the worker's attempts need none. */
+static uint32_t length_for_stop_ms(const struct director *d, const struct worker_entry *worker)
+{
+	if (!worker->registered || worker_entry_job_count(worker) == 0)
+		return 0;
+	if (is_enabled(d) && worker->is_scheduler)
+		return d->config.planned_outage_grace_ms;
+	return has_own_lease(worker) ? (uint32_t)min_u64(d->config.restart_grace_ms, OWN_RESTART_MS)
+				     : 0;
+}
+
 bool lease_extension_prepare_stop(struct director *d, struct worker_entry *worker)
 {
-	if (!is_enabled(d) || !worker->is_scheduler || !worker->registered ||
-	    worker_entry_job_count(worker) == 0)
+	const uint32_t length_ms = length_for_stop_ms(d, worker);
+
+	if (length_ms == 0)
 		return false;
 	if (!worker->restarting) { /* else it has asked before */
-		stage_extension(d, worker);
+		stage_extension(d, worker, length_ms);
 		schedule_check(d, d->now_us + RECHECK_US);
 	}
 	return true;
@@ -152,6 +190,7 @@ void lease_extension_grant(struct director *d, struct worker_entry *worker,
 	if ((lease_extension_outage_is_announced(d) || worker->restarting) && is_extended) {
 		terms->extension_serial = extension->serial;
 		terms->extension_ms = worker->extension_ms;
+		terms->own_extension_ms = lease_extension_own_ms(worker);
 		extension->until_us = lease_end_us(d->now_us, worker->extension_ms);
 		return;
 	}
@@ -188,6 +227,7 @@ static void clear_if_over(struct director *d, struct worker_entry *worker)
 		return;
 	worker->extension = (struct worker_extension){0};
 	worker->extension_ms = 0;
+	worker->extends_own_for_outage = false;
 	worker_registry_update(d, worker, ON_COMMIT_WORKER_UPDATED);
 }
 

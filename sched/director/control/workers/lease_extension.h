@@ -10,6 +10,10 @@
  * A scheduler that stops cannot be reached when the next one does. So its own attempts get the
  * extension with their restart grace, whether or not an outage follows.
  *
+ * The restart grace does not cover attempts with a lease of their own, so they get an extension on any
+ * worker that stops. It lasts only as long as a restart takes, because they are to move if the agent
+ * stays away. An announced outage makes it longer, since nothing could move them meanwhile.
+ *
  * The worker's record holds the length, so a new director counts it from its own start. The worker
  * gets the change with its next lease, which it requests at once when told to attach again. */
 #pragma once
@@ -36,6 +40,8 @@ bool lease_extension_outage_is_announced(const struct director *d);
 bool lease_extension_prepare_stop(struct director *d, struct worker_entry *worker);
 void lease_extension_write_done(struct director *d, struct id worker_id, bool committed);
 
+/* The part of the worker's recorded extension that attempts with their own lease get. */
+uint32_t lease_extension_own_ms(const struct worker_entry *worker);
 /* Add the extension or its end, if either is due, to a grant. */
 void lease_extension_grant(struct director *d, struct worker_entry *worker,
 			   struct lease_terms *terms);

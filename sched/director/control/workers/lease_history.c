@@ -153,7 +153,7 @@ uint64_t lease_history_end_us(const struct director *d, const struct job_entry *
 		max_u64(d->config.lease_ms,
 			max_u64(worker->last_grant.lease_ms, outage_grace_granted_ms(d, entry)));
 
-	return lease_end_us(granted_us, (uint32_t)lease_ms);
+	return lease_end_us(granted_us, (uint32_t)max_u64(lease_ms, entry->lease_ms));
 }
 
 const struct director_module lease_history_module = {

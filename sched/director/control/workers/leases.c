@@ -5,6 +5,7 @@
 #include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "sched/director/control/context.h"
+#include "sched/director/control/queue/given_back.h"
 #include "sched/director/control/results/result_copies.h"
 #include "sched/director/control/role/failover.h"
 #include "sched/director/control/role/read_fence.h"
@@ -31,10 +32,19 @@ static void leases_start(struct director *d)
 	for (uint32_t i = 0; i < d->workers.count; i++) {
 		worker_entry_renew_lease(d->workers.entries[i], d->now_us);
 		worker_entry_renew_grace(d->workers.entries[i], d->now_us);
+		d->workers.entries[i]->granted_us = d->now_us;
 	}
 	outage_grace_start(d);
 	lease_extension_start(d);
 	d->leases->check_us = d->now_us;
+}
+
+uint32_t leases_ordinary_ms(const struct director *d, const struct worker_entry *worker)
+{
+	if (!d->config.lacks_stored_policy || worker->own_lease_ms == 0)
+		return d->config.lease_ms;
+	/* Invariant 3 of role/stored_policy.h. */
+	return (uint32_t)min_u64(d->config.lease_ms, worker->own_lease_ms);
 }
 
 void leases_schedule_check(struct director *d, uint64_t at_us)
@@ -61,13 +71,50 @@ void leases_extend(struct director *d, struct worker_entry *worker)
 	leases_schedule_check(d, worker_entry_lease_expiry_us(worker, d->config.lease_ms));
 }
 
-static uint64_t own_expiry_us(const struct director *d, const struct job_entry *entry)
+/* Its worker renews that lease only from its assignment until its processes have exited. */
+bool leases_is_own(const struct job_entry *entry)
+{
+	return entry->lease_ms > 0 && !job_entry_is_preassigned(entry) &&
+	       !job_entry_is_given_back(entry) && !entry->has_vacated;
+}
+
+static void schedule_own_expiry(struct director *d, const struct job_entry *entry)
+{
+	if (entry->lease_ms > 0)
+		leases_schedule_check(d, lease_end_us(d->now_us, entry->lease_ms));
+}
+
+void leases_extend_for(struct director *d, const struct job_entry *entry)
+{
+	leases_extend(d, entry->worker);
+	if (entry->lease_ms > 0)
+		entry->worker->leased_assignment_us = d->now_us;
+	schedule_own_expiry(d, entry);
+}
+
+/* Only a grant starts such a lease, and no extension was granted later than the last. An attempt that has not
+ * started also gets the time to ask for one. */
+static uint64_t own_expiry_us(const struct job_entry *entry)
+{
+	const uint64_t start_us =
+		max_u64(entry->worker->granted_us,
+			entry->started_us == 0 ? entry->worker->leased_assignment_us : 0);
+	const uint64_t extended_us =
+		min_u64(entry->worker->extension.until_us,
+			lease_end_us(start_us, lease_extension_own_ms(entry->worker)));
+
+	return max_u64(lease_end_us(start_us, entry->lease_ms), extended_us);
+}
+
+static uint64_t single_expiry_us(const struct director *d, const struct job_entry *entry)
 {
 	const struct worker_entry *worker = entry->worker;
 	const uint64_t expiry_us = worker_entry_lease_expiry_us(worker, d->config.lease_ms);
 
 	if (worker->powered_off || entry->on_lost == ON_LOST_HOLD)
 		return expiry_us;
+	if (leases_is_own(entry))
+		return own_expiry_us(entry);
 	const uint64_t grace_end_us =
 		lease_end_us(worker->lease_start_us, outage_grace_granted_ms(d, entry));
 
@@ -78,13 +125,13 @@ static uint64_t own_expiry_us(const struct director *d, const struct job_entry *
  * directory, so it is awaited for as long as they are. */
 uint64_t leases_attempt_expiry_us(const struct director *d, const struct job_entry *entry)
 {
-	uint64_t expiry_us = own_expiry_us(d, entry);
+	uint64_t expiry_us = single_expiry_us(d, entry);
 
 	if (!entry->parent || !entry->parent->has_workdir)
 		return expiry_us;
 	for (const struct job_entry *step = entry->parent->next_step; step; step = step->next_step)
 		if (step->worker == entry->worker)
-			expiry_us = max_u64(expiry_us, own_expiry_us(d, step));
+			expiry_us = max_u64(expiry_us, single_expiry_us(d, step));
 	return expiry_us;
 }
 
@@ -94,7 +141,7 @@ uint64_t leases_last_expiry_us(const struct director *d, const struct worker_ent
 
 	for (const struct job_entry *entry = worker_jobs_first(worker); entry;
 	     entry = worker_jobs_next(entry))
-		expiry_us = max_u64(expiry_us, own_expiry_us(d, entry));
+		expiry_us = max_u64(expiry_us, single_expiry_us(d, entry));
 	return expiry_us;
 }
 
@@ -119,6 +166,7 @@ static struct lease_terms build_terms(struct director *d, struct worker_entry *w
 			.attempt = job_entry_attempt(entry),
 			.grace_ms = outage_grace_under_ms(d, grace_terms, entry)};
 
+		schedule_own_expiry(d, entry);
 		if (!may_have_terms(entry) || (grace.grace_ms == 0 && terms.extension_ms == 0))
 			continue;
 		if (attempt_graces_append(graces, &grace) != OK)
@@ -142,6 +190,7 @@ static void send_grant(struct director *d, struct worker_entry *worker, struct l
 	outbox_frame(d->outbox, &worker->peer, PURPOSE_RPC, FRAME_LEASE_GRANT, 0,
 		     ENCODE_BODY(d, lease_grant_encode, lease));
 	lease_history_note_grant(d, worker);
+	worker->granted_us = d->now_us;
 	leases_extend(d, worker);
 }
 
@@ -157,7 +206,8 @@ static bool stage_restart_grace(struct director *d, struct worker_entry *worker,
 		return false;
 	struct pending_batch *batch = pending_batches_current(&d->batches);
 	worker->restarting = true;
-	if (has_grace)
+	/* The worker may still hold a longer grace from before a change of the policy. */
+	if (has_grace && worker->admin.restart_grace_ms < d->config.restart_grace_ms)
 		worker->admin.restart_grace_ms = d->config.restart_grace_ms;
 	worker_registry_stage(d, worker, batch);
 	pending_batch_on_commit(batch, &(struct commit_action){.kind = ON_COMMIT_GRANT_GRACE,
@@ -225,7 +275,7 @@ void leases_fence_done(struct director *d, uint64_t token, enum err err)
 	while (d->serving && (worker = worker_table_pop_fenced(&d->workers, token))) {
 		struct lease_grant lease = {.fence = d->fence,
 					    .sent_us = worker->lease_requested_us,
-					    .lease_ms = d->config.lease_ms,
+					    .lease_ms = leases_ordinary_ms(d, worker),
 					    .wants_load = wants_load};
 
 		if (err != OK)
@@ -238,13 +288,17 @@ void leases_fence_done(struct director *d, uint64_t token, enum err err)
 void leases_grant_restart_grace(struct director *d, const struct commit_action *action)
 {
 	struct worker_entry *worker = worker_table_find(&d->workers, action->subject);
-	struct lease_grant lease = {
-		.fence = d->fence,
-		.sent_us = action->reply.request_id,
-		.lease_ms = (uint32_t)max_u64(d->config.restart_grace_ms, d->config.lease_ms)};
 
 	if (!worker || !worker_entry_is_attached(worker))
 		return;
+	/* The policy may have raised the grace since the worker's record was staged. */
+	const uint64_t grace_ms =
+		min_u64(d->config.restart_grace_ms, worker->admin.restart_grace_ms);
+	const uint32_t lease_ms = leases_ordinary_ms(d, worker);
+	struct lease_grant lease = {.fence = d->fence,
+				    .sent_us = action->reply.request_id,
+				    .lease_ms = (uint32_t)max_u64(grace_ms, lease_ms)};
+
 	send_grant(d, worker, &lease);
 	worker_entry_renew_grace(worker, d->now_us);
 	leases_schedule_check(d, worker_entry_lease_expiry_us(worker, d->config.lease_ms));

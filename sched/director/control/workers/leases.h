@@ -18,6 +18,9 @@ struct director;
 
 extern const struct director_module leases_module;
 
+/* The length of the worker's ordinary lease. */
+uint32_t leases_ordinary_ms(const struct director *d, const struct worker_entry *worker);
+
 /* Make the next expiry check happen no later than `at_us`. */
 void leases_schedule_check(struct director *d, uint64_t at_us);
 
@@ -29,6 +32,11 @@ uint64_t leases_deadline_us(const struct director *d);
 
 /* Count the worker's lease from now. Call for anything that could start a lease on the worker. */
 void leases_extend(struct director *d, struct worker_entry *worker);
+/* The same for an assignment, which also gives the worker the time to ask for the job's own lease. */
+void leases_extend_for(struct director *d, const struct job_entry *entry);
+
+/* Whether the assigned attempt counts by its job's own lease (sched/proto/messages/own_lease.h). */
+bool leases_is_own(const struct job_entry *entry);
 
 /* When an assigned attempt has certainly ended, unless it has on_lost = hold or gets a renewal. */
 uint64_t leases_attempt_expiry_us(const struct director *d, const struct job_entry *entry);

@@ -67,6 +67,25 @@ static void disconnect(struct director *d, struct worker_entry *worker, const ch
 		job_watch_notify(d, entry);
 }
 
+/* Returns whether an attempt's own lease has expired, and otherwise schedules the next check. */
+static bool check_own_leases(struct director *d, const struct worker_entry *worker)
+{
+	bool has_expired = false;
+
+	for (const struct job_entry *entry = worker_jobs_first(worker); entry;
+	     entry = worker_jobs_next(entry)) {
+		if (!leases_is_own(entry))
+			continue;
+		const uint64_t expiry_us = leases_attempt_expiry_us(d, entry);
+
+		if (d->now_us < expiry_us)
+			leases_schedule_check(d, expiry_us);
+		else
+			has_expired = true;
+	}
+	return has_expired;
+}
+
 /* Disconnect silent workers, and expire pre-assignments and leases. Runs on the timer of
  * leases.h. */
 static void liveness_turn(struct director *d)
@@ -77,8 +96,11 @@ static void liveness_turn(struct director *d)
 		struct worker_entry *worker = d->workers.entries[i];
 		uint64_t expiry_us = worker_entry_lease_expiry_us(worker, d->config.lease_ms);
 		uint64_t timeout_us = worker_entry_contact_deadline_us(worker, d->config.lease_ms);
+		/* No further lease may be granted before the worker has learned of that loss. */
+		const bool has_own_expiry = check_own_leases(d, worker);
 
-		if (worker_entry_is_attached(worker) && d->now_us >= timeout_us) {
+		if (worker_entry_is_attached(worker) &&
+		    (d->now_us >= timeout_us || has_own_expiry)) {
 			outbox_close_link(d->outbox, &worker->peer, PURPOSE_RPC);
 			worker->peer.link = 0;
 			disconnect(d, worker, "it stopped renewing its lease");
@@ -87,7 +109,8 @@ static void liveness_turn(struct director *d)
 			leases_schedule_check(d, timeout_us);
 		preassign_expire(d, worker);
 		worker_registry_update_role(d, worker);
-		if (worker_entry_job_count(worker) > 0 && d->now_us >= expiry_us)
+		if (worker_entry_job_count(worker) > 0 &&
+		    (d->now_us >= expiry_us || has_own_expiry))
 			expire_lease(d, worker);
 		else if (worker_entry_job_count(worker) > 0)
 			leases_schedule_check(d, expiry_us);

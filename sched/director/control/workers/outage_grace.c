@@ -57,7 +57,8 @@ void outage_grace_start(struct director *d)
 uint32_t outage_grace_under_ms(const struct director *d, struct grace_terms terms,
 			       const struct job_entry *entry)
 {
-	if (entry->on_lost == ON_LOST_HOLD || terms.horizon_us <= entry->assigned_us)
+	if (entry->on_lost == ON_LOST_HOLD || entry->lease_ms > 0 ||
+	    terms.horizon_us <= entry->assigned_us)
 		return 0;
 	const uint64_t grace_ms = MIN((terms.horizon_us - entry->assigned_us) / 1000, terms.max_ms);
 

@@ -12,6 +12,8 @@
  * finishes the jobs whose workdir it has. */
 static bool has_slot(const struct worker_entry *worker, const struct job_entry *entry)
 {
+	if (entry->is_always)
+		return true;
 	uint32_t sent = worker->used_slots - worker->preassigned - !job_entry_is_preassigned(entry);
 
 	return (worker->slots == 0 && entry->delivery != DELIVERY_PREASSIGNED) ||
@@ -30,7 +32,7 @@ static void mark(struct director *d, struct job_entry *entry, enum delivery deli
 
 void preassign_mark_if_full(struct director *d, struct job_entry *entry)
 {
-	if (!entry->worker || entry->worker->slots == 0 ||
+	if (!entry->worker || entry->is_always || entry->worker->slots == 0 ||
 	    entry->worker->used_slots <= entry->worker->slots)
 		return;
 	mark(d, entry, DELIVERY_PREASSIGNED);

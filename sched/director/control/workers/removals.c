@@ -63,6 +63,11 @@ void removals_stage(struct director *d, const struct worker_entry *node,
 		  ENCODE_RECORD(d, removal_encode, &removal));
 }
 
+bool removals_has(const struct director *d, struct id node)
+{
+	return state_find(d->map, state_key_removal(node), &(struct bytes){0});
+}
+
 void removals_check_return(struct director *d, const struct worker_entry *node)
 {
 	struct bytes value;

@@ -15,5 +15,6 @@ struct director;
 /* Does nothing for a plain worker. */
 void removals_stage(struct director *d, const struct worker_entry *node,
 		    struct pending_batch *batch);
+bool removals_has(const struct director *d, struct id node);
 /* Delete the node's record if it has returned. */
 void removals_check_return(struct director *d, const struct worker_entry *node);

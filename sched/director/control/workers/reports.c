@@ -187,6 +187,14 @@ static bool is_loss(const struct attempt_report *report)
 	       cause_of_failure(report->end_reason, report->code, report->signal) == ATTEMPT_LOST;
 }
 
+static const char *describe_drain(const struct job_entry *entry,
+				  const struct attempt_report *report)
+{
+	if (report->end_reason == END_REASON_LEFT)
+		return "left the cluster";
+	return entry->is_always ? "went out of service" : "was drained and the deadline passed";
+}
+
 /* The deadline of a drain or a leave ended the attempt. If it had started, on_lost applies. Otherwise the job is
  * always requeued. */
 static void record_drained(struct director *d, struct job_entry *entry,
@@ -197,8 +205,7 @@ static void record_drained(struct director *d, struct job_entry *entry,
 	struct job job;
 
 	snprintf(reason, sizeof(reason), "worker %.64s %s", worker_entry_name(entry->worker, name),
-		 report->end_reason == END_REASON_LEFT ? "left the cluster"
-						       : "was drained and the deadline passed");
+		 describe_drain(entry, report));
 	if (txn_read_job(d, entry, &job) != OK)
 		return;
 	result_retention_record_report(&job, report);

@@ -8,17 +8,12 @@
 #include "sched/director/control/context.h"
 #include "sched/director/control/role/wall_clock.h"
 #include "sched/director/control/txn.h"
+#include "sched/director/control/workers/removals.h"
 #include "sched/job/records/state_key.h"
 
 #define RECHECK_US (10 * SECOND_US)
 /* Further records of schedulers that are down expire at once. */
 #define DOWN_MAX 1024u
-
-struct scheduler_record {
-	struct id id;
-	char name[NAME_MAX_LEN + 1];
-	uint64_t down_since_us; /* wall clock; 0 while it runs */
-};
 
 CODEC_TABLE(scheduler_record, scheduler_record, FIELD_ID(id), FIELD_STR(name), FIELD_U64(down_since_us));
 
@@ -44,11 +39,6 @@ static bool next_record(const struct director *d, struct bytes *key, struct sche
 		    !id_is_none(out->id))
 			return true;
 	return false;
-}
-
-static bool was_removed(const struct director *d, struct id id)
-{
-	return state_find(d->map, state_key_removal(id), &(struct bytes){0});
 }
 
 /* Returns NULL unless the node runs. */
@@ -138,7 +128,7 @@ static uint32_t check_existing_records(struct director *d)
 		const bool is_obsolete = live ? !live->is_scheduler
 					      : has_expired(d, &record) || down_count > DOWN_MAX;
 
-		if (is_obsolete || was_removed(d, record.id)) {
+		if (is_obsolete || removals_has(d, record.id)) {
 			stage_delete(d, begin_change(d), state_key_scheduler(record.id));
 		} else if (!live && record.down_since_us == 0 && has_heard_of_members) {
 			record.down_since_us = d->wall_us;
@@ -179,7 +169,7 @@ uint64_t scheduler_records_check(struct director *d)
 	for (uint32_t i = 0; i < d->workers.count; i++) {
 		const struct worker_entry *node = d->workers.entries[i];
 
-		if (node->is_scheduler && worker_entry_is_live(node) && !was_removed(d, node->id))
+		if (node->is_scheduler && worker_entry_is_live(node) && !removals_has(d, node->id))
 			record_live_scheduler(d, node);
 	}
 	const uint32_t down_count = check_existing_records(d);
@@ -189,15 +179,21 @@ uint64_t scheduler_records_check(struct director *d)
 	return down_count > 0 ? RECHECK_US : UINT64_MAX;
 }
 
-bool scheduler_records_any_down(const struct director *d)
+bool scheduler_records_find_down(const struct director *d, struct scheduler_record *out)
 {
 	struct bytes key = state_key_prefix(STATE_SCHEDULER);
-	struct scheduler_record record;
 
-	while (next_record(d, &key, &record))
-		if (!find_live(d, record.id) && !was_removed(d, record.id))
+	while (next_record(d, &key, out))
+		if (!find_live(d, out->id) && !removals_has(d, out->id))
 			return true;
 	return false;
+}
+
+bool scheduler_records_any_down(const struct director *d)
+{
+	struct scheduler_record record;
+
+	return scheduler_records_find_down(d, &record);
 }
 
 void scheduler_records_add_entries(struct director *d, const char *text)
@@ -209,7 +205,7 @@ void scheduler_records_add_entries(struct director *d, const char *text)
 		const bool matches = strcmp(record.name, text) == 0 ||
 				     strncmp(id_text(record.id).s, text, strlen(text)) == 0;
 
-		if (!matches || was_removed(d, record.id))
+		if (!matches || removals_has(d, record.id))
 			continue;
 		struct worker_entry *node = worker_table_add(&d->workers, record.id);
 

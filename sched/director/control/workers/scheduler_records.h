@@ -8,9 +8,17 @@
 
 #include <stdint.h>
 
+#include "core/base/id.h"
+#include "core/base/limits.h"
 #include "sched/director/control/module.h"
 
 struct director;
+
+struct scheduler_record {
+	struct id id;
+	char name[NAME_MAX_LEN + 1];
+	uint64_t down_since_us; /* wall clock; 0 while it runs */
+};
 
 extern const struct director_module scheduler_records_module;
 
@@ -22,5 +30,7 @@ bool scheduler_records_await_check(const struct director *d);
 uint64_t scheduler_records_check(struct director *d);
 /* Whether a scheduler is down that may return with copies. */
 bool scheduler_records_any_down(const struct director *d);
+/* The same, and which one. */
+bool scheduler_records_find_down(const struct director *d, struct scheduler_record *out);
 /* Give the schedulers with this name or id prefix a named entry in the worker table. */
 void scheduler_records_add_entries(struct director *d, const char *text);

@@ -20,6 +20,7 @@
 #include "sched/director/control/workers/leases.h"
 #include "sched/director/control/workers/preassign.h"
 #include "sched/director/control/workers/task_environment.h"
+#include "sched/director/model/record_authors.h"
 #include "sched/job/arrays/row_files.h"
 #include "sched/job/launch.h"
 #include "sched/job/records/job_number.h"
@@ -56,8 +57,16 @@ static void complete_image(const struct director *d, const struct job *job,
 	assignment->noop = false;
 }
 
-/* The supervisor and the session's helper. The user has asked for neither. */
-#define INPUT_PROCESSES 2u
+#define INPUT_PROCESSES 2u /* the supervisor and the session's helper */
+#define CHECK_PROCESSES 3u /* the supervisor, the runner and the shell */
+
+/* A job's limit does not count the processes that witan adds. */
+static void allow_own_processes(struct exec_options *options, uint32_t count)
+{
+	if (options->limits.processes > 0)
+		options->limits.processes =
+			(uint32_t)min_u64((uint64_t)options->limits.processes + count, UINT32_MAX);
+}
 
 static void add_input(const struct worker_entry *worker, const struct job *job,
 		      struct exec_options *options)
@@ -67,9 +76,7 @@ static void add_input(const struct worker_entry *worker, const struct job *job,
 	if (id_parse(job->spec.input.session, &options->session.id) != OK)
 		return;
 	options->session.kind = SESSION_INPUT;
-	if (options->limits.processes > 0)
-		options->limits.processes = (uint32_t)min_u64(
-			(uint64_t)options->limits.processes + INPUT_PROCESSES, UINT32_MAX);
+	allow_own_processes(options, INPUT_PROCESSES);
 }
 
 static void build_assignment(struct director *d, const struct worker_entry *worker,
@@ -78,6 +85,7 @@ static void build_assignment(struct director *d, const struct worker_entry *work
 {
 	const struct job_step step = job_spec_step(&job->spec, job->step);
 	const uint32_t number = job_numbers_of(d, job);
+	const struct job_authors authors = record_authors(&d->jobs, job);
 	struct launch_variables variables = {0};
 
 	if (number > 0)
@@ -86,6 +94,8 @@ static void build_assignment(struct director *d, const struct worker_entry *work
 	    slurm_invocation_parse(step.command).role != SLURM_ROLE_NONE)
 		launch_add(&variables, SLURM_TIMEOUT_VARIABLE "=%" PRIu64,
 			   job->spec.timeout_ms / 1000);
+	if (job->spec.always)
+		launch_add(&variables, FENCE_VARIABLE "=%" PRIu64, job->always.fence);
 	if (job_directories_may_keep(d, job, job->step))
 		launch_add(&variables, KEEP_VARIABLE "=1");
 	if (launch_is_packing_job(&job->spec))
@@ -110,6 +120,8 @@ static void build_assignment(struct director *d, const struct worker_entry *work
 		.is_admin_exec = job->spec.is_admin_exec,
 		.optional_downloads = job->spec.optional_downloads,
 		.requeues_shortages = schema_upgrade_reached(d, SCHEMA_SHORTAGES),
+		.authors = record_authors_follow_links(d->map, &authors),
+		.own_lease = {.ms = job->spec.lease_ms, .is_always = job->spec.always},
 		.options = job->spec.exec_options};
 	assignment->options.files.checkpoint =
 		(struct attempt_checkpoint){bytes_str(job->spec.checkpoint), job->checkpoint.blob};
@@ -153,6 +165,8 @@ static void add_supervision(struct director *d, const struct worker_entry *worke
 {
 	assignment->options.supervision = launch_supervision(job, job_numbers_of(d, job), paths);
 	add_overlay(d, worker, job, &assignment->options.supervision);
+	if (assignment->options.supervision.check.len > 0)
+		allow_own_processes(&assignment->options, CHECK_PROCESSES);
 }
 
 static bool may_send(const struct job_entry *entry)
@@ -199,7 +213,7 @@ static void send_assignment(struct director *d, struct job_entry *entry, const s
 	launch_tickets_attach_hooks(d, worker, job, &assignment, &hook_storage);
 	outbox_frame(d->outbox, &worker->peer, PURPOSE_RPC, FRAME_ASSIGNMENT, 0,
 		     ENCODE_BODY(d, assignment_encode, &assignment));
-	leases_extend(d, worker);
+	leases_extend_for(d, entry);
 	d->stats.assigned++;
 }
 

@@ -17,6 +17,7 @@ void worker_registry_stage(struct director *d, struct worker_entry *worker,
 				       .absence = worker->absence,
 				       .reboot = worker->reboot,
 				       .extension_ms = worker->extension_ms,
+				       .extends_own_for_outage = worker->extends_own_for_outage,
 				       .capacity = worker->capacity,
 				       .is_working_scheduler = worker->is_working_scheduler};
 
@@ -64,6 +65,7 @@ static void unregister(struct director *d, struct worker_entry *worker)
 	worker->absence = (struct worker_absence){0};
 	worker->reboot = (struct worker_reboot){0};
 	worker->extension_ms = 0;
+	worker->extends_own_for_outage = false;
 	worker->extension = (struct worker_extension){0};
 	/* A worker that attached while its removal was pending has to register again. */
 	if (worker_entry_is_attached(worker))
@@ -102,6 +104,7 @@ void worker_registry_apply(struct director *d, struct bytes name, struct bytes v
 	worker->absence = record.absence;
 	worker->reboot = record.reboot;
 	worker->extension_ms = record.extension_ms;
+	worker->extends_own_for_outage = record.extends_own_for_outage;
 	worker->is_working_scheduler = record.is_working_scheduler;
 	if (!d->serving || !worker_entry_is_attached(worker))
 		job_index_resize_worker(&d->jobs, worker, &record.capacity);
@@ -119,6 +122,7 @@ static void worker_registry_load(struct director *d)
 		d->workers.entries[i]->absence = (struct worker_absence){0};
 		d->workers.entries[i]->reboot = (struct worker_reboot){0};
 		d->workers.entries[i]->extension_ms = 0;
+		d->workers.entries[i]->extends_own_for_outage = false;
 		worker_table_load_certified(&d->workers, d->workers.entries[i]);
 	}
 	while (kv_next(d->map, key, &key, &value) == OK &&

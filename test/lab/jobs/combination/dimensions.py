@@ -50,6 +50,9 @@ ATTRIBUTES = {
     "retries": [None, 1],
     "backoff": [None, 3],
     "on_lost": [None, "fail", "hold"],
+    "always": [None],  # such a job has no end to compare; test/lab/jobs/always covers it
+    "lease": [None, 100],
+    "check": [None, "true"],
     "not_before": [None, True],
     "pause_before": [None, True],
     "beside": [None, True],

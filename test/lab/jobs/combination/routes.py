@@ -19,7 +19,7 @@ import witan_cluster  # noqa: E402
 warnings.filterwarnings("ignore", "your limit is running=0")
 
 MISSING_PROGRAM = "/no/such/program"
-DURATIONS = ("timeout", "step_timeout", "warn_before", "kill_after", "backoff")
+DURATIONS = ("timeout", "step_timeout", "warn_before", "kill_after", "backoff", "lease")
 UNAVAILABLE = (69, 75)
 
 

@@ -52,6 +52,7 @@ REFUSED = [
     *(Rule("node", nodes=SET, **{name: SET}) for name in ("steps", "checkpoint")),
     *(Rule("node", tasks_per_node=SET, route=NOT_SBATCH, **{name: SET}) for name in ("steps", "checkpoint")),
     Rule("steps", checkpoint=SET, steps=SET),
+    Rule("lease", lease=SET, on_lost="hold"),
     Rule("pause_before", beside=SET, pause_before=SET),
     Rule("preemptible", preemptible=SET, on_lost="fail"),
     Rule("preemptible", preemptible=SET, beside=SET),

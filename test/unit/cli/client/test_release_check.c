@@ -10,12 +10,14 @@
 #include <unistd.h>
 
 #include "cli/client/local.h"
+#include "cli/job/follow/output_prefetch.h"
 #include "core/os/fd.h"
 #include "core/proto/frame_types.h"
 #include "core/proto/listing.h"
 #include "core/proto/release.h"
 
 #define TIMEOUT_MS 1000
+#define HANG_S     20
 
 /* The test plays the node. It writes its responses in advance, because the client blocks. */
 struct world {
@@ -145,6 +147,73 @@ static void older_node_can_be_inspected_and_stopped(void **state)
 	assert_true(node_has_received(w, RPC_STOP));
 }
 
+static void prefetched_response_survives_the_wait_for_the_version(void **state)
+{
+	struct world *w = *state;
+	const struct id worker = {{1}};
+	const struct rpc_request request = {
+		.method = RPC_OUTPUT, .node = worker, .arguments = RPC_NO_ARGUMENTS};
+	struct rpc_response response = {.body = BYTES("early")};
+	uint64_t received = 0;
+
+	prefetched_add(&w->client.prefetched, &request, &response);
+	const uint64_t claimed = client_send(&w->client, RPC_OUTPUT, worker, RPC_NO_ARGUMENTS);
+
+	w->answered = claimed;
+	answer(w, RELEASE_OLDEST_PEER, 1);
+	assert_true(client_send(&w->client, RPC_OUTPUT, worker, RPC_NO_ARGUMENTS) != 0);
+	assert_true(client_receive(&w->client, 0, &received, &response));
+	assert_int_equal(received, claimed);
+	prefetched_clear(&w->client.prefetched);
+}
+
+/* Takes the whole timeout of the check. */
+static void follower_gives_up_on_a_node_that_tells_no_version(void **state)
+{
+	struct world *w = *state;
+	const struct job_status status = {.job = {{1}},
+					  .state = JOB_DONE,
+					  .worker = {{2}},
+					  .attempt = 1,
+					  .step_count = 1,
+					  .out_size = OUTPUT_CHUNK_MAX};
+	const struct follow_options options = {.job = status.job, .step = ""};
+	const struct rpc_request request = {
+		.method = RPC_JOB_WAIT, .arguments = output_prefetch_status_arguments(status.job)};
+	AUTO_BUFFER body = BUFFER_INIT(FRAME_MAX);
+	struct follow_result result;
+
+	assert_int_equal(job_status_encode(&status, &body), OK);
+	prefetched_add(&w->client.prefetched, &request,
+		       &(struct rpc_response){.body = buffer_bytes(&body)});
+	alarm(HANG_S);
+	assert_int_equal(follow_job(&w->client, &options, &result), EXIT_UNAVAILABLE);
+	alarm(0);
+	assert_non_null(strstr(w->client.error, "no answer"));
+	prefetched_clear(&w->client.prefetched);
+}
+
+static void prefetch_asks_for_no_more_than_the_node_can_queue(void **state)
+{
+	struct world *w = *state;
+	struct prefetch *prefetch = prefetch_open(&w->client);
+	volatile sig_atomic_t ends_wait = 1;
+
+	w->client.release.is_required = false;
+	w->client.interrupted = &ends_wait;
+	for (uint32_t i = 0; i < CLIENT_WINDOW; i++)
+		prefetch_add(prefetch,
+			     (struct prefetch_request){.method = RPC_OUTPUT,
+						       .node = {{1}},
+						       .arguments = RPC_NO_ARGUMENTS,
+						       .data_size_max = OUTPUT_CHUNK_MAX});
+	prefetch_run(prefetch);
+	prefetch_close(prefetch);
+	const uint64_t sent_count = w->client.next_request_id - 1;
+
+	assert_in_range(sent_count * OUTPUT_CHUNK_MAX, 1, CHANNEL_QUEUE_MAX - 1);
+}
+
 #define world_test(name) cmocka_unit_test_setup_teardown(name, connect_world, close_world)
 
 int main(void)
@@ -155,6 +224,9 @@ int main(void)
 		world_test(listing_of_an_older_node_becomes_an_error),
 		world_test(older_node_gets_no_change),
 		world_test(older_node_can_be_inspected_and_stopped),
+		world_test(prefetched_response_survives_the_wait_for_the_version),
+		world_test(follower_gives_up_on_a_node_that_tells_no_version),
+		world_test(prefetch_asks_for_no_more_than_the_node_can_queue),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -165,11 +165,12 @@ static void describe(struct job_forms *job, const struct job_attribute *a, bool 
 		     const char *text, json_t *json)
 {
 	const struct attribute_text flag = job_attribute_flag(a);
+	const bool is_always = !strcmp(a->name, "always");
 	json_t *object;
 
 	if (in_step) {
 		object = begin_job_with_steps(job);
-	} else if (!strcmp(a->name, "nodes") || !strcmp(a->name, "tasks_per_node")) {
+	} else if (!strcmp(a->name, "nodes") || !strcmp(a->name, "tasks_per_node") || is_always) {
 		begin_single_job(job);
 		object = job->request;
 	} else {
@@ -177,7 +178,11 @@ static void describe(struct job_forms *job, const struct job_attribute *a, bool 
 		object =
 			a->api_object ? json_object_get(job->request, a->api_object) : job->request;
 	}
-	if (!in_step && strcmp(a->name, "retries") != 0) { /* or `backoff` is not stored */
+	if (is_always) {
+		add_flag(job, "--name", "a");
+		add_key(job, "name", "a");
+		json_object_set_new(job->request, "name", json_string("a"));
+	} else if (!in_step && strcmp(a->name, "retries") != 0) { /* or `backoff` is not stored */
 		add_flag(job, "--retries", "2");
 		add_key(job, "retries", "2");
 		json_object_set_new(job->request, "retries", json_integer(2));

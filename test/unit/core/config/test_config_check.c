@@ -188,6 +188,43 @@ static void where_nodes_are_made_anew_a_stopped_director_hands_its_role_over(voi
 	assert_true(config_hands_over(&c));
 }
 
+static void default_hold_depends_on_on_stop(void **state)
+{
+	(void)state;
+	assert_int_equal(c.hold_timeout_s, 10);
+	assert_int_equal(config_set(&c, "on_stop", "hold", ORIGIN_FILE, why), OK);
+	assert_int_equal(c.hold_timeout_s, 900);
+	set("on_stop", "auto");
+	assert_int_equal(c.hold_timeout_s, 10);
+}
+
+static void explicit_hold_wins_in_either_order(void **state)
+{
+	(void)state;
+	assert_int_equal(config_set(&c, "hold_timeout_s", "10", ORIGIN_FILE, why), OK);
+	set("on_stop", "hold");
+	assert_int_equal(c.hold_timeout_s, 10);
+	config_init(&c);
+	assert_int_equal(config_set(&c, "on_stop", "hold", ORIGIN_FILE, why), OK);
+	assert_int_equal(config_set(&c, "hold_timeout_s", "0", ORIGIN_FILE, why), OK);
+	assert_int_equal(c.hold_timeout_s, 0);
+	set("on_stop", "auto");
+	assert_int_equal(c.hold_timeout_s, 0);
+}
+
+static void reload_of_on_stop_changes_the_hold(void **state)
+{
+	struct config updated;
+	struct config_changes changes;
+
+	(void)state;
+	config_init(&updated);
+	assert_int_equal(config_set(&updated, "on_stop", "hold", ORIGIN_FILE, why), OK);
+	config_reload(&c, &updated, &changes);
+	assert_string_equal(changes.need_restart, "");
+	assert_int_equal(c.hold_timeout_s, 900);
+}
+
 static void a_group_that_is_none_is_refused(void **state)
 {
 	(void)state;
@@ -260,6 +297,11 @@ static void times_that_contradict_each_other_are_refused(void **state)
 	config_init(&c);
 	assert_int_equal(config_parse_file(&c, "f", BYTES("[jobs]\nlease_s = 19\n"), why), OK);
 	refused("f:2: kill_after_s = 10 is more than half of lease_s = 19");
+	config_init(&c);
+	assert_int_equal(config_parse_file(&c, "f", BYTES("[jobs]\nkill_after_s = 31\n"), why), OK);
+	refused("f:2: kill_after_s = 31 is more than half of lease_s = 60, the default; set "
+		"lease_s "
+		"here too, even if the cluster's is longer");
 	config_init(&c);
 	assert_int_equal(config_set(&c, "heartbeat_ms", "101", ORIGIN_ENVIRONMENT, why), OK);
 	refused("WITAN_HEARTBEAT_MS: election_ms = 300 is less than three times heartbeat_ms = "
@@ -361,9 +403,10 @@ static void the_fingerprint_sees_what_must_be_the_same_and_nothing_else(void **s
 	config_fingerprint(&c, first);
 	set("name", "other");
 	set("slots", "3");
+	set("lease_s", "61"); /* workers get it from the director */
 	config_fingerprint(&c, second);
 	assert_memory_equal(first, second, 16);
-	set("lease_s", "61");
+	set("replace_after_s", "61");
 	config_fingerprint(&c, second);
 	assert_memory_not_equal(first, second, 16);
 }
@@ -422,6 +465,9 @@ int main(void)
 		cmocka_unit_test_setup(kubernetes_needs_to_know_who_the_others_are, fresh),
 		cmocka_unit_test_setup(
 			where_nodes_are_made_anew_a_stopped_director_hands_its_role_over, fresh),
+		cmocka_unit_test_setup(default_hold_depends_on_on_stop, fresh),
+		cmocka_unit_test_setup(explicit_hold_wins_in_either_order, fresh),
+		cmocka_unit_test_setup(reload_of_on_stop_changes_the_hold, fresh),
 		cmocka_unit_test_setup(a_group_that_is_none_is_refused, fresh),
 		cmocka_unit_test_setup(aws_needs_a_tag_or_a_service_and_names_that_are_some, fresh),
 		cmocka_unit_test_setup(times_that_contradict_each_other_are_refused, fresh),

@@ -225,6 +225,7 @@ static void fill(struct outbox *o)
 	outbox_multicast_rejoin(o);
 	outbox_frame(o, &peer, PURPOSE_RPC, FRAME_REQUEST, 4, BYTES("p"));
 	outbox_close_link(o, &peer, PURPOSE_BULK);
+	outbox_check_link(o, &peer, PURPOSE_GOSSIP);
 	outbox_append(o, "f", 1, BYTES("a"), 2);
 	outbox_sync(o, "f", 3);
 	outbox_put(o, "g", BYTES("u"), 4);

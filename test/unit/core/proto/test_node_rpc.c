@@ -104,8 +104,8 @@ static void user_event_has_exact_bytes(void **state)
 static void recovery_has_exact_bytes(void **state)
 {
 	(void)state;
-	CHECK_CODEC(recovery_request, "\x93\xc3\x07\x92\xa2s1\xa2s2", .execute = true, .digest = 7,
-		    .name_count = 2, .names = {"s1", "s2"});
+	CHECK_CODEC(recovery_request, "\x94\xc3\x07\x92\xa2s1\xa2s2\xc3", .execute = true,
+		    .digest = 7, .name_count = 2, .names = {"s1", "s2"}, .force = true);
 	CHECK_CODEC(recovery_response, "\x92\x07\xa4plan", .digest = 7, .text = BYTES("plan"));
 }
 

@@ -134,6 +134,97 @@ static void handed_over_tokens_end_with_the_heir(void **state)
 	assert_refused(call(&ci, RPC_STATUS), UNAUTHENTICATED);
 }
 
+static void an_expired_token_inherits_nothing(void **state)
+{
+	(void)state;
+	struct access_request token = {.name = "brief", .role = ACCESS_ADMIN, .ttl_s = 1};
+
+	add_admin("ann");
+	new_caller(&token);
+	assert_ok(await(send_access(&root, RPC_TOKEN_CREATE, token)));
+	run_for(2 * SECOND_US);
+	assert_refused(await(ACCESS(&root, RPC_USER_HAND_OVER, .name = "ann", .heir = "brief")),
+		       CONFLICT);
+	assert_refused(
+		await(ACCESS(&root, RPC_USER_HAND_OVER, .name = "ann", .heir = "login:brief")),
+		CONFLICT);
+}
+
+static uint64_t send_change(uint8_t method, bool paused)
+{
+	const struct calendar_request request = {.name = "nightly", .paused = paused};
+
+	assert_int_equal(calendar_request_encode(&request, &f.arguments), OK);
+	return send_request(&root, method);
+}
+
+static uint64_t send_hand_over(void)
+{
+	return ACCESS(&root, RPC_USER_HAND_OVER, .name = "ann", .heir = "bob");
+}
+
+static void store_entry_of_ann(void)
+{
+	const struct caller ann = add_admin("ann");
+
+	add_admin("bob");
+	assert_ok(await(send_entry(&ann, "nightly", 0)));
+}
+
+static void expect_paused_entry_of_bob(void)
+{
+	const struct rpc_response listing = call(&root, RPC_CALENDARS);
+
+	assert_int_equal(occurrences(listing, "bob"), 1);
+	assert_int_equal(occurrences(listing, "paused"), 1);
+}
+
+static void a_pause_keeps_an_uncommitted_hand_over(void **state)
+{
+	(void)state;
+	store_entry_of_ann();
+	const uint64_t hand_over = send_hand_over();
+
+	assert_ok(await(send_change(RPC_CALENDAR_PAUSE, true)));
+	assert_ok(await(hand_over));
+	expect_paused_entry_of_bob();
+}
+
+static void a_hand_over_keeps_an_uncommitted_pause(void **state)
+{
+	(void)state;
+	store_entry_of_ann();
+	const uint64_t pause = send_change(RPC_CALENDAR_PAUSE, true);
+
+	assert_ok(await(send_hand_over()));
+	assert_ok(await(pause));
+	expect_paused_entry_of_bob();
+}
+
+static void storing_an_entry_keeps_an_uncommitted_pause(void **state)
+{
+	(void)state;
+	const struct caller bob = add_admin("bob");
+
+	assert_ok(await(send_entry(&bob, "nightly", 0)));
+	const uint64_t pause = send_change(RPC_CALENDAR_PAUSE, true);
+
+	assert_ok(await(send_entry(&bob, "nightly", 0)));
+	assert_ok(await(pause));
+	expect_paused_entry_of_bob();
+}
+
+static void a_pause_does_not_bring_back_a_removed_entry(void **state)
+{
+	(void)state;
+	store_entry_of_ann();
+	const uint64_t removal = send_change(RPC_CALENDAR_REMOVE, false);
+
+	assert_refused(await(send_change(RPC_CALENDAR_PAUSE, true)), NOT_FOUND);
+	assert_ok(await(removal));
+	assert_int_equal(occurrences(call(&root, RPC_CALENDARS), "nightly"), 0);
+}
+
 static void all_tokens_are_revoked_and_all_entries_named(void **state)
 {
 	const uint32_t entry_count = 20;
@@ -166,6 +257,11 @@ int main(void)
 		SCHEDULER_TEST(uncommitted_tokens_and_entries_are_found),
 		SCHEDULER_TEST(a_user_makes_nothing_while_the_removal_commits),
 		SCHEDULER_TEST(handed_over_tokens_end_with_the_heir),
+		SCHEDULER_TEST(an_expired_token_inherits_nothing),
+		SCHEDULER_TEST(a_pause_keeps_an_uncommitted_hand_over),
+		SCHEDULER_TEST(a_hand_over_keeps_an_uncommitted_pause),
+		SCHEDULER_TEST(storing_an_entry_keeps_an_uncommitted_pause),
+		SCHEDULER_TEST(a_pause_does_not_bring_back_a_removed_entry),
 		SCHEDULER_TEST(all_tokens_are_revoked_and_all_entries_named),
 	};
 

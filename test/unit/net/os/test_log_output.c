@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <syslog.h>
 #include <unistd.h>
 
 #include "net/os/log_output.h"
@@ -177,6 +178,50 @@ static void failed_write_is_reported(void **state)
 	log_output_close(&j);
 }
 
+static void use_up_budget(struct log_output *output, uint64_t now_us)
+{
+	for (uint32_t i = 0; i < LOG_OUTPUT_INFO_BUDGET; i++)
+		assert_int_equal(log_output_take_priority(output, LOG_LEVEL_INFO, "", now_us),
+				 LOG_INFO);
+}
+
+static void flood_is_lowered_to_debug_until_the_window_ends(void **state)
+{
+	struct log_output output;
+	char why[200];
+
+	(void)state;
+	assert_int_equal(unsetenv("WITAN_JOURNAL_UNLIMITED"), 0);
+	assert_int_equal(log_output_open(&output, "stderr", false, why), OK);
+	use_up_budget(&output, 1);
+	assert_int_equal(log_output_take_priority(&output, LOG_LEVEL_INFO,
+						  "WITAN_JOB_NAME=MESSAGE_ID=1\n",
+						  LOG_OUTPUT_WINDOW_US),
+			 LOG_DEBUG);
+	assert_int_equal(log_output_take_priority(&output, LOG_LEVEL_INFO,
+						  "WITAN_KIND=left\nMESSAGE_ID=1\n",
+						  LOG_OUTPUT_WINDOW_US),
+			 LOG_INFO);
+	assert_int_equal(
+		log_output_take_priority(&output, LOG_LEVEL_WARN, "", LOG_OUTPUT_WINDOW_US),
+		LOG_WARNING);
+	use_up_budget(&output, 1 + LOG_OUTPUT_WINDOW_US);
+	log_output_close(&output);
+}
+
+static void unit_without_a_rate_limit_has_no_budget(void **state)
+{
+	struct log_output output;
+	char why[200];
+
+	(void)state;
+	assert_int_equal(setenv("WITAN_JOURNAL_UNLIMITED", "1", 1), 0);
+	assert_int_equal(log_output_open(&output, "stderr", false, why), OK);
+	use_up_budget(&output, 1);
+	use_up_budget(&output, 1);
+	log_output_close(&output);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -190,6 +235,8 @@ int main(void)
 		cmocka_unit_test(a_rotated_file_is_opened_anew),
 		cmocka_unit_test(without_a_journal_auto_is_stderr_and_journal_is_refused),
 		cmocka_unit_test(failed_write_is_reported),
+		cmocka_unit_test(flood_is_lowered_to_debug_until_the_window_ends),
+		cmocka_unit_test(unit_without_a_rate_limit_has_no_budget),
 	};
 
 	return cmocka_run_group_tests(tests, folder_make, folder_drop);

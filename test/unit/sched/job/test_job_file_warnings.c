@@ -181,7 +181,9 @@ static void no_text_attribute_takes_a_variable_in_silence(void **state)
 		snprintf(line, sizeof(line), "%s = /home/$USER", job_attribute_key(a));
 		if (try_parse(line, &file, error) != OK)
 			continue;
-		assert_true(contains(bytes_str(file.mistake), "`$NAME` is not replaced"));
+		/* A shell runs the check, and does replace it. */
+		assert_int_equal(contains(bytes_str(file.mistake), "`$NAME` is not replaced"),
+				 a != job_attribute_named("check"));
 		accepted++;
 		job_file_fini(&file);
 	}

@@ -208,12 +208,12 @@ static void a_report_comes_over(void **state)
 
 static void the_short_words_come_over(void **state)
 {
-	struct attach_response attached = {fence,    true,  true,  60000, 34,    "why",
-					   "a is 1", false, false, false, false, false},
+	struct attach_response attached = {fence, true,  true,  60000, 34,    "why", "a is 1",
+					   false, false, false, false, false, {0}},
 			       attached2;
 	struct report_ack reported = {fence, attempt, true, false, true, true, true}, reported2;
 	struct lease_request ask = {{{3}}, 12, 500, true, 0, 0, 0, 2}, ask2;
-	struct lease_grant lease = {fence, 12, 60000, true, {{0}, 0, 0}, false, 0}, lease2;
+	struct lease_grant lease = {fence, 12, 60000, true, {{0}, 0, 0, 0}, false, 0}, lease2;
 	struct kill_request end = {fence, attempt, true, "cancelled", END_REASON_NONE}, end2;
 	struct director_announce direct = {fence}, direct2;
 	struct buffer b;

@@ -101,7 +101,7 @@ static void another_store_is_not_followed_while_attempts_are_held(void **state)
 	step(w, &(struct event){.kind = EVENT_LINK,
 				.link = {.peer = {.id = anna, .link = 1}, .purpose = PURPOSE_RPC}});
 	meet(w, bert, "bert");
-	pass(w, SECOND);
+	pass(w, 6 * SECOND); /* after which an idle worker would follow */
 	a.serial = w->serial[bert.b[0]];
 	SAY(w, bert, FRAME_ATTACH_RESPONSE, attach_response_encode, &a);
 	assert_null(strstr(w->log, "director is bert"));

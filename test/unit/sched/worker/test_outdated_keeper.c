@@ -4,7 +4,7 @@
 #include "core/proto/release.h"
 #include "sched/worker/internal.h"
 
-static void assign_step(struct world *w, uint32_t step)
+static void assign_step(struct world *w, uint32_t step, uint32_t lease_ms)
 {
 	SAY(w, anna, FRAME_ASSIGNMENT, assignment_encode,
 	    &(struct assignment){.fence = fence_of(4),
@@ -13,6 +13,7 @@ static void assign_step(struct world *w, uint32_t step)
 				 .command = BYTES("\x91\xa4true"),
 				 .env = BYTES("\x90"),
 				 .run = 1,
+				 .own_lease.ms = lease_ms,
 				 .creates_workdir = step == 0});
 }
 
@@ -105,17 +106,17 @@ static void its_job_can_be_cancelled(void **state)
 	world_end(w);
 }
 
-static void next_step_waits_for_its_successor(void **state)
+/* The second step of job 9 is accepted under an outdated keeper, which is then replaced. */
+static struct world *world_with_waiting_step(uint32_t lease_ms)
 {
 	struct world *w = world_with_running_job();
 	struct attempt_report report;
 
-	(void)state;
-	assign_step(w, 0);
+	assign_step(w, 0, 0);
 	child_exits(w, w->pids[9], 0);
 	say_reported(w, anna, 4, 9);
 	upgrade_agent(w, "");
-	assign_step(w, 1);
+	assign_step(w, 1, lease_ms);
 	renew_lease_for(w, 5);
 	assert_int_equal(w->begun[9], 1);
 
@@ -123,7 +124,24 @@ static void next_step_waits_for_its_successor(void **state)
 	assert_int_equal(reported_kind(w, 1, &report), REPORT_ENDED);
 	say_reported(w, anna, 4, 1);
 	await_next_keeper(w);
+	return w;
+}
+
+static void next_step_waits_for_its_successor(void **state)
+{
+	struct world *w = world_with_waiting_step(0);
+
+	(void)state;
 	assert_int_equal(w->begun[9], 2);
+	world_end(w);
+}
+
+static void successor_without_own_leases_gets_no_such_step(void **state)
+{
+	struct world *w = world_with_waiting_step(60000);
+
+	(void)state;
+	assert_int_equal(w->begun[9], 1);
 	world_end(w);
 }
 
@@ -147,6 +165,7 @@ int main(void)
 		cmocka_unit_test_prestate(it_finishes_its_job_and_is_replaced, "0.5.0"),
 		cmocka_unit_test(its_job_can_be_cancelled),
 		cmocka_unit_test(next_step_waits_for_its_successor),
+		cmocka_unit_test(successor_without_own_leases_gets_no_such_step),
 		cmocka_unit_test(keeper_of_the_previous_release_takes_jobs),
 	};
 

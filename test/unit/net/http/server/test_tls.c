@@ -77,6 +77,51 @@ static void restart_keeps_the_certificate_until_it_is_due(void **state)
 	assert_false(same_certificate(&converted, NOW + DAY));
 }
 
+static void client_of_a_relay_gets_the_certificate_that_the_relay_had(void **state)
+{
+	struct https_settings successor = settings;
+	struct tls former, present;
+	gnutls_datum_t before, after;
+
+	(void)state;
+	successor.names[0] = '2';
+	assert_true(tls_init(&former, &settings, NOW));
+	assert_true(tls_init(&present, &successor, NOW + DAY));
+	struct tls_pair *pair = tls_acquire_for(&present, former.issued_names);
+
+	assert_int_equal(gnutls_certificate_get_crt_raw(former.current->credentials, 0, 0, &before),
+			 0);
+	assert_int_equal(gnutls_certificate_get_crt_raw(pair->credentials, 0, 0, &after), 0);
+	assert_true(
+		bytes_equal(bytes_of(before.data, before.size), bytes_of(after.data, after.size)));
+	tls_release(pair);
+	tls_fini(&former);
+	tls_fini(&present);
+}
+
+static void certificate_for_a_relay_is_signed_once_in_a_period(void **state)
+{
+	struct tls tls;
+
+	(void)state;
+	assert_true(tls_init(&tls, &settings, NOW));
+	struct tls_pair *first = tls_acquire_for(&tls, "one.example");
+	struct tls_pair *other = tls_acquire_for(&tls, "two.example");
+	struct tls_pair *again = tls_acquire_for(&tls, "one.example");
+
+	assert_ptr_equal(again, first);
+	assert_ptr_not_equal(other, first);
+	assert_true(tls_renew(&tls, NOW + 30 * DAY));
+	struct tls_pair *renewed = tls_acquire_for(&tls, "one.example");
+
+	assert_ptr_not_equal(renewed, first);
+	tls_release(first);
+	tls_release(other);
+	tls_release(again);
+	tls_release(renewed);
+	tls_fini(&tls);
+}
+
 static void unusable_files_at_startup_fall_back_to_a_generated_certificate(void **state)
 {
 	const struct https_settings own = {.cert_file = "/dev/zero", .key_file = "/dev/zero"};
@@ -109,6 +154,8 @@ int main(void)
 		cmocka_unit_test(ca_fingerprint_never_changes),
 		cmocka_unit_test(certificate_is_renewed_when_due_or_after_a_clock_step),
 		cmocka_unit_test(restart_keeps_the_certificate_until_it_is_due),
+		cmocka_unit_test(client_of_a_relay_gets_the_certificate_that_the_relay_had),
+		cmocka_unit_test(certificate_for_a_relay_is_signed_once_in_a_period),
 		cmocka_unit_test(unusable_files_at_startup_fall_back_to_a_generated_certificate),
 		cmocka_unit_test(names_are_validated),
 	};

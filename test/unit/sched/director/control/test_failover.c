@@ -101,7 +101,8 @@ static void expect_role(struct world *w, int who, enum role_cause how, const cha
 
 static void stop(struct world *w, bool hand_over)
 {
-	struct notification t = {.kind = NOTIFY_STOP, .stop.hand_over = hand_over};
+	struct notification t = {.kind = NOTIFY_STOP,
+				 .stop = {.hand_over = hand_over, .hold_s = 900}};
 
 	world_tell(w, w->leader, &t);
 	world_pump(w);

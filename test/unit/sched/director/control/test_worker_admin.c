@@ -15,8 +15,7 @@ static struct world *world_of(int workers)
 						 .boot = 1,
 						 .seed = 7,
 						 .lease_ms = LEASE_MS,
-						 .restart_grace_ms = 9 * LEASE_MS,
-						 .hold_timeout_s = 900};
+						 .restart_grace_ms = 9 * LEASE_MS};
 
 		memcpy(config.compat_settings, same, sizeof(same));
 		director_close(w->director[i]);

@@ -88,6 +88,58 @@ static void uncommitted_use_counts_and_survives_failover(void **state)
 	world_close(w);
 }
 
+static void invite_for_any_role_admits_four_schedulers(void **state)
+{
+	struct world *w = open_world();
+	struct invite_request scheduler = {.roles = INVITE_ANY_ROLE},
+			      worker = {.roles = ROLE_WORKER};
+	const struct heard_answer *answers[INVITE_SCHEDULERS_MAX];
+
+	(void)state;
+	assert_true(is_granted(call(w, RPC_INVITE_CREATE, scheduler)));
+	scheduler.roles = ROLE_SCHEDULER;
+	assert_true(is_granted(redeem(w, worker, 0))); /* it takes a place only as a scheduler */
+	assert_true(is_granted(redeem(w, worker, 8)));
+	w->store = STORE_SLOW;
+	for (uint32_t node = 0; node < INVITE_SCHEDULERS_MAX; node++)
+		answers[node] = redeem(w, scheduler, node);
+	assert_refused(redeem(w, scheduler, 9), "only the first five");
+	world_release(w, STORE_GOOD);
+	world_fail_over(w);
+	for (uint32_t node = 0; node < INVITE_SCHEDULERS_MAX; node++)
+		assert_true(is_granted(answers[node]) && is_granted(redeem(w, scheduler, node)));
+	assert_refused(redeem(w, scheduler, 8), "only the first five");
+	assert_true(is_granted(redeem(w, worker, 9)));
+	world_close(w);
+}
+
+static void fourth_machine_is_told_to_be_a_spare(void **state)
+{
+	struct world *w = open_world();
+	const struct invite_request spare = {.roles = ROLE_SCHEDULER};
+	const struct invite_request either = {.roles = ROLE_SCHEDULER, .or_spare = true};
+
+	(void)state;
+	call(w, RPC_INVITE_CREATE, (struct invite_request){.roles = INVITE_ANY_ROLE});
+	assert_true(is_granted(redeem(w, either, 2)) && is_granted(redeem(w, either, 3)));
+	assert_refused(redeem(w, either, 4), "enough schedulers");
+	assert_true(is_granted(redeem(w, spare, 4)));
+	assert_true(is_granted(redeem(w, either, 3)));
+	world_close(w);
+}
+
+static void invite_for_schedulers_admits_any_number(void **state)
+{
+	struct world *w = open_world();
+	const struct invite_request invite = {.roles = ROLE_SCHEDULER};
+
+	(void)state;
+	assert_true(is_granted(call(w, RPC_INVITE_CREATE, invite)));
+	for (uint32_t node = 0; node <= INVITE_SCHEDULERS_MAX; node++)
+		assert_true(is_granted(redeem(w, invite, node)));
+	world_close(w);
+}
+
 static void unknown_invite_is_retried_while_the_cluster_starts(void **state)
 {
 	struct world *w = open_new_world();
@@ -185,6 +237,9 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(uncommitted_use_counts_and_survives_failover),
+		cmocka_unit_test(invite_for_any_role_admits_four_schedulers),
+		cmocka_unit_test(fourth_machine_is_told_to_be_a_spare),
+		cmocka_unit_test(invite_for_schedulers_admits_any_number),
 		cmocka_unit_test(unknown_invite_is_retried_while_the_cluster_starts),
 		cmocka_unit_test(failed_commit_is_not_a_use),
 		cmocka_unit_test(role_hash_expiry_and_revocation_are_enforced),

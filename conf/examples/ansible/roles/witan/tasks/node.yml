@@ -45,9 +45,10 @@
   ansible.builtin.include_tasks: join.yml
   when: "'joined' not in witan_state"
 
+# Also after a join, which adds the invite's addresses to the seeds.
 - name: Update the settings
   ansible.builtin.include_tasks: settings.yml
-  when: "'joined' in witan_state"
+  when: "'joined' in witan_state or not ansible_check_mode"
 
 - name: Start a stopped node
   ansible.builtin.systemd:

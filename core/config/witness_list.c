@@ -1,5 +1,5 @@
 /* Parses the `witnesses` setting. */
-#include "sched/store/embedded/witness_list.h"
+#include "core/config/witness_list.h"
 
 #include <stdio.h>
 

@@ -1,0 +1,61 @@
+/* Asks the director for its level, but only after a refusal. */
+#include "cli/job/submit/level_check.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "cli/base/fail.h"
+#include "cli/client/arguments.h"
+#include "cli/client/failover.h"
+#include "sched/api/jobs.h"
+#include "sched/job/file/job_file.h"
+#include "sched/state/schema_version.h"
+
+#define RESPONSE_TIMEOUT_MS 10000
+
+static_assert(SCHEMA_STANDARD_INPUT == SCHEMA_LATEST, "the query tells only this level");
+
+static void explain(struct client *c, const struct job_spec *spec)
+{
+	const struct submission_query query = {.checks_input = true};
+	const uint32_t level = job_spec_schema_version(spec);
+	char error[sizeof(c->error)];
+
+	if (level == 0)
+		return;
+	memcpy(error, c->error, sizeof(error));
+	const int code =
+		client_try(c, RPC_SUBMISSION, id_none, ARGUMENTS(submission_query_encode, &query),
+			   RESPONSE_TIMEOUT_MS, NULL);
+
+	if (code == EXIT_USAGE)
+		snprintf(c->error, sizeof(c->error),
+			 "upgrade the cluster first: this job needs every node to run %s or later; "
+			 "`witan members -o wide` has their versions",
+			 schema_version_release(level));
+	else
+		memcpy(c->error, error, sizeof(error));
+}
+
+void level_check_explain_job(struct client *c, int code, struct bytes request)
+{
+	struct submit_request job;
+
+	if (code == EXIT_USAGE && submit_request_decode(request, &job) == OK)
+		explain(c, &job.spec);
+}
+
+int level_check_call_or_fail(struct client *c, enum rpc_method method, struct bytes arguments,
+			     struct bytes job_file, struct bytes *body)
+{
+	const struct job_file_options options = {.path = "", .validate_only = true};
+	const int code = client_call(c, method, id_none, arguments, RESPONSE_TIMEOUT_MS, body);
+	char error[JOB_FILE_ERROR_MAX];
+	struct job_file file;
+
+	if (code == EXIT_USAGE && job_file_parse(job_file, &options, &file, error) == OK) {
+		explain(c, &file.submit.spec);
+		job_file_fini(&file);
+	}
+	return code == EXIT_OK ? code : fail(code, "%s", c->error);
+}

@@ -1,0 +1,26 @@
+/* Starts, moves and replaces the jobs with `always` (sched/job/always.h).
+ *
+ * Such a job needs no slot, so it usually starts here, before the planner sees it. It also waits in the
+ * queue, before all others, so that one with a size gets a reservation or preempts.
+ *
+ * A job is replaced by submitting its successor, which depends on the end of every job of that owner
+ * and name. Those are cancelled once the successor has committed. So a failed submission leaves the old
+ * job running, and the successor starts only when the old attempt has certainly ended. */
+#pragma once
+
+#include "sched/auth/owner.h"
+#include "sched/director/control/module.h"
+#include "sched/director/model/job_index.h"
+
+extern const struct director_module always_jobs_module;
+
+/* The owner's next job with `always` and this name that has not ended, which is read into `out`, or
+ * NULL. `position` starts as 0. */
+struct job_entry *always_jobs_next_named(const struct director *d, const char *owner_key,
+					 const char *name, uint32_t *position, struct job *out);
+/* True while the end of a replaced job commits. Its room is free already, but its successor is not queued
+ * yet, so a plan would give that room away. */
+bool always_jobs_awaits_successor(const struct director *d);
+/* Whether two owners both have such a job of one name. `out` is then the other owner's. */
+bool always_jobs_find_shared_name(const struct director *d, const char *owner_key,
+				  const char *other_key, struct job *out);

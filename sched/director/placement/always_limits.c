@@ -1,0 +1,57 @@
+/* Sums up the running jobs with `always`. */
+#include "sched/director/placement/always_limits.h"
+
+#include "sched/director/model/worker_group.h"
+
+struct limit_excess always_limits_owner_excess(const struct job_index *index,
+					       const struct job_flow *flow,
+					       const struct job_entry *leaving)
+{
+	const struct owner_entry *owner = flow->submitter->owner;
+	const struct job_size size = job_flow_counted_size(flow);
+	struct resource_total running = {0};
+
+	if (!owner_has_limits(flow->owners, owner))
+		return (struct limit_excess){.bound = BOUND_NONE};
+	for (uint32_t i = 0; i < index->always.count; i++) {
+		const struct job_entry *other = index->always.entries[i];
+
+		if (!other->worker || other == leaving || other->flow->submitter->owner != owner)
+			continue;
+		const struct job_size held = job_flow_counted_size(other->flow);
+
+		resource_total_add(&running, 1, &held);
+	}
+	const struct limit_excess excess = owner_find_excess(flow->owners, owner, &running, &size);
+
+	resource_total_fini(&running);
+	return excess;
+}
+
+const struct worker_group *always_limits_full_group(const struct job_index *index,
+						    const struct job_flow *flow,
+						    const struct job_entry *leaving)
+{
+	const struct worker_group *all = index->workers->groups[0], *group = flow->job_class->group;
+	uint32_t count = 1, count_in_group = 1;
+
+	if (!job_flow_full_group(index->workers, flow))
+		return NULL;
+	for (uint32_t i = 0; i < index->always.count; i++) {
+		const struct job_entry *other = index->always.entries[i];
+
+		if (!other->worker || other == leaving)
+			continue;
+		count++;
+		count_in_group += other->flow->job_class->group == group;
+	}
+	if (!worker_group_allows(all, count))
+		return all;
+	return worker_group_allows(group, count_in_group) ? NULL : group;
+}
+
+bool always_limits_allow(const struct job_index *index, const struct job_flow *flow)
+{
+	return always_limits_owner_excess(index, flow, NULL).bound == BOUND_NONE &&
+	       !always_limits_full_group(index, flow, NULL);
+}

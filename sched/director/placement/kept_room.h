@@ -1,0 +1,19 @@
+/* A job with `always` keeps its room during its backoff, on the worker of its last attempt. Otherwise the
+ * queue would take that room, and the job would be down until some other job ends.
+ *
+ * The fault may lie with that worker, and a queue can keep all others full. So after two attempts in a row
+ * on one worker, the job also claims room on another, which that worker's jobs free as they end. */
+#pragma once
+
+#include "sched/director/placement/snapshot.h"
+
+struct kept_room {
+	struct job_entry *job;
+	uint32_t worker; /* its table_index */
+	bool is_second; /* the job will take only one of its rooms, so limits count only the first */
+};
+
+/* Whether any job may keep room. */
+bool kept_room_exists(const struct job_index *index);
+/* Sorted by worker. Returns their number. The caller frees `*out`. */
+uint32_t kept_room_list(const struct plan_request *request, struct kept_room **out);

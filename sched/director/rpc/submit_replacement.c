@@ -1,0 +1,152 @@
+/* Looks for a worker as if the job that is being replaced had ended. */
+#include "sched/director/rpc/submit_replacement.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "sched/director/control/context.h"
+#include "sched/director/control/jobs/always_jobs.h"
+#include "sched/director/control/txn.h"
+#include "sched/director/control/workers/announce.h"
+#include "sched/director/model/window_table.h"
+#include "sched/director/placement/always_limits.h"
+#include "sched/director/placement/placement.h"
+
+/* Among the owner's jobs of one name. Each may be NULL. */
+struct predecessors {
+	const struct job_entry *holder;  /* it has the attempt, and may be cancelling already */
+	const struct job_entry *at_risk; /* it runs on, or starts once the holder has ended */
+};
+
+static struct predecessors find_predecessors(const struct director *d, const char *name,
+					     const struct principal *caller)
+{
+	const struct owner owner = owner_of_caller(d->map, caller);
+	struct predecessors found = {0};
+	const struct job_entry *entry;
+	uint32_t position = 0;
+	struct job job;
+
+	while ((entry = always_jobs_next_named(d, owner.key, name, &position, &job))) {
+		if (entry->worker)
+			found.holder = entry;
+		if (entry->state == JOB_PENDING ||
+		    (entry->worker && entry->state != JOB_CANCELLING))
+			found.at_risk = entry;
+	}
+	return found;
+}
+
+/* Unlike placement_check(), this overlooks what passes in a moment, such as a write that is pending. */
+static bool is_eligible(const struct director *d, const struct worker_entry *worker,
+			const struct placement_requirements *req)
+{
+	return worker_entry_takes_new_jobs(&d->workers, worker) &&
+	       (!worker->has_node_info || worker_entry_is_live(worker)) &&
+	       !window_table_covers(&d->window_table, worker) &&
+	       placement_check_attributes(&d->workers, worker, req) == PLACEMENT_OK;
+}
+
+/* Preemptible jobs would be stopped for it. Any other job may keep its room for days. */
+static bool has_room_without(const struct worker_entry *worker, const struct job_need *need,
+			     const struct job_entry *leaving)
+{
+	struct room room = room_of(&worker->capacity);
+	uint32_t always_count = 0;
+
+	for (const struct job_entry *job = worker_jobs_first(worker); job;
+	     job = worker_jobs_next(job)) {
+		const struct job_size *size = &job->flow->job_class->size;
+
+		if (job == leaving || job->has_vacated || size->preemptible)
+			continue;
+		if (need->alone || job_size_runs_alone(size, &worker->capacity))
+			return false;
+		room_subtract(&room, &worker->capacity, size);
+		always_count += job->is_always;
+	}
+	return always_count < WORKER_ALWAYS_JOBS_MAX &&
+	       room_fits(&room, &worker->capacity, &need->size);
+}
+
+/* Returns NULL if a worker could take the job. */
+static const char *check_workers(const struct director *d, const struct job_flow *flow,
+				 const struct job_entry *leaving, char text[REASON_TEXT_MAX])
+{
+	struct placement_requirements req = placement_flow_requirements(&d->workers, flow);
+	const struct worker_entry *without_room = NULL;
+	char name[NAME_MAX_LEN + 1];
+
+	req.avoidance = AVOID_NONE;
+	worker_group_refresh(&d->workers, req.group);
+	for (uint32_t i = 0; i < req.group->member_count; i++) {
+		const struct worker_entry *worker = req.group->members[i].worker;
+
+		if (!is_eligible(d, worker, &req))
+			continue;
+		if (has_room_without(worker, &req.need, leaving))
+			return NULL;
+		without_room = worker;
+	}
+	if (!without_room)
+		return placement_pending_reason(&d->workers, &req, text);
+	const enum fit fit = fit_check(without_room, &req.need, NULL);
+
+	snprintf(text, REASON_TEXT_MAX, "no worker has room; on %.32s: %s",
+		 worker_entry_name(without_room, name),
+		 fit == FIT_OK ? "it has the limit of jobs with `always`"
+			       : fit_reason(without_room, &flow->job_class->size, fit).s);
+	return text;
+}
+
+/* Returns NULL if the job could start once `leaving` has ended. */
+static const char *check_start(const struct director *d, const struct job_flow *flow,
+			       const struct job_entry *leaving, char text[REASON_TEXT_MAX])
+{
+	const struct limit_excess excess = always_limits_owner_excess(&d->jobs, flow, leaving);
+	const struct worker_group *full_group = always_limits_full_group(&d->jobs, flow, leaving);
+
+	if (excess.bound != BOUND_NONE)
+		snprintf(text, REASON_TEXT_MAX,
+			 "your jobs with `always` would exceed the limit %.27s=%.16s: see `witan "
+			 "limit show`",
+			 excess.name, limit_text(excess.unit, excess.limit).s);
+	else if (full_group)
+		snprintf(text, REASON_TEXT_MAX, "group %s is at its limit of active jobs: %u",
+			 full_group->name, full_group->record.max_active);
+	else
+		return check_workers(d, flow, leaving, text);
+	return text;
+}
+
+bool submit_replacement_admit(struct director *d, const struct job_spec *spec,
+			      const struct reply_target *reply)
+{
+	const struct predecessors old = find_predecessors(d, spec->name, &reply->caller);
+	struct job job = {.spec = *spec, .uid = reply->caller.uid, .submitted_us = txn_time(d)};
+	char text[REASON_TEXT_MAX], message[RPC_ERROR_MAX];
+
+	if (!old.at_risk)
+		return true;
+	memcpy(job.owner, reply->caller.name, sizeof(job.owner));
+	memcpy(job.account, reply->caller.account, sizeof(job.account));
+	struct job_flow *flow = job_index_ref_flow(&d->jobs, &job);
+	const char *obstacle = check_start(d, flow, old.holder, text);
+
+	fair_queue_unref_flow(&d->jobs.fair_queue, flow);
+	if (!obstacle)
+		return true;
+	/* A worker may have reported or attached before gossip has brought its labels. */
+	if (!announce_wait_has_ended(d)) {
+		reply_refuse(d, reply, EXIT_NO_DIRECTOR, ERROR_WORKERS_AWAITED);
+		return false;
+	}
+	const struct id_text id = id_text(old.at_risk->id);
+
+	snprintf(message, sizeof(message),
+		 "the changed job could not start: %s. Job %.8s runs on; to replace it anyway, run "
+		 "`witan job cancel %.8s` first",
+		 obstacle, id.s, id.s);
+	reply_conflict(d, reply, message);
+	return false;
+}

@@ -1,0 +1,59 @@
+/* Hashes a canonical form of the spec. */
+#include "sched/job/spec/always_digest.h"
+
+#include <stdlib.h>
+
+#include "core/base/must.h"
+#include "sched/job/spec/always_spec.h"
+#include "sched/job/spec/idempotency.h"
+#include "sched/job/spec/submit_request.h"
+
+static int compare_items(const void *a, const void *b)
+{
+	return bytes_cmp(*(const struct bytes *)a, *(const struct bytes *)b);
+}
+
+/* Sort an encoded array whose items have `width` elements each. The result borrows from `storage`. */
+static struct bytes sort_list(struct bytes list, uint32_t width, struct buffer *storage)
+{
+	struct unpack u;
+	const uint32_t count = unpack_init_array(&u, list) / width;
+
+	if (count == 0)
+		return list;
+	struct bytes *items = must_calloc(count, sizeof(*items));
+
+	for (uint32_t i = 0; i < count; i++) {
+		const struct bytes start = u.remaining;
+
+		unpack_skip(&u, width);
+		items[i] = unpack_since(&u, start);
+	}
+	qsort(items, count, sizeof(*items), compare_items);
+	struct pack p = pack_message(storage, count * width);
+
+	for (uint32_t i = 0; i < count; i++)
+		pack_raw(&p, items[i]);
+	must(pack_err(&p) == OK);
+	free(items);
+	return buffer_bytes(storage);
+}
+
+uint64_t always_digest(const struct job_spec *spec)
+{
+	struct submit_request plain = {.spec = *spec};
+	AUTO_BUFFER env = BUFFER_INIT(FRAME_MAX);
+	AUTO_BUFFER constraints = BUFFER_INIT(FRAME_MAX);
+	AUTO_BUFFER secrets = BUFFER_INIT(FRAME_MAX);
+	AUTO_BUFFER encoded = BUFFER_INIT(FRAME_MAX);
+
+	plain.spec.input = (struct job_stdin){0};
+	plain.spec.dependencies = (struct bytes){0};
+	plain.spec.env = sort_list(spec->env, 1, &env);
+	plain.spec.constraints = sort_list(spec->constraints, 1, &constraints);
+	plain.spec.exec_options.secrets = sort_list(spec->exec_options.secrets, 2, &secrets);
+	if (plain.spec.lease_ms == 0)
+		plain.spec.lease_ms = ALWAYS_LEASE_MS;
+	must_ok(submit_request_encode(&plain, &encoded)); /* job_spec_validate() has bounded it */
+	return idempotency_digest(buffer_bytes(&encoded), 0);
+}
