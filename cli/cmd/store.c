@@ -238,8 +238,8 @@ static const struct command subcommands[] = {
 			"Run this on a running node that has the problem `state-dropped`. It "
 			"reads the state that the node has set aside, and lists the jobs in it "
 			"that the cluster does not know or has not cancelled, and those with "
-			"`always` "
-			"that need a higher fence. It changes nothing.",
+			"`always` that need a higher fence. It changes nothing. If that state is "
+			"damaged, it lists what it can read, and exits with 1.",
 		.examples = {"sudo witan store dropped"},
 		.scope = SCOPE_LOCAL,
 		.run = store_dropped_run,

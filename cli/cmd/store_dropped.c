@@ -221,10 +221,11 @@ static int print_lower_fences(struct comparison *c)
 	return code;
 }
 
-static void print_verdict(const char *path, size_t count)
+static void print_verdict(const char *path, size_t count, bool is_damaged)
 {
 	if (count == 0)
-		printf("The cluster has every job in %s.\n", path);
+		printf("The cluster has every job %sin %s.\n",
+		       is_damaged ? "that can be read " : "", path);
 	else
 		printf("\nThe cluster does not know these jobs of %s. Submit again those that you "
 		       "still need. Some may have run, and one from before the loss may only have "
@@ -232,14 +233,14 @@ static void print_verdict(const char *path, size_t count)
 		       path);
 }
 
-static int compare(struct client *client, const struct kv *map, const char *path)
+static int compare(struct client *client, const struct embedded_salvage *found, const char *path)
 {
-	struct comparison c = {.client = client, .map = map};
+	struct comparison c = {.client = client, .map = found->map};
 	int code = visit_jobs(&c, print_if_unknown);
 
 	if (code != EXIT_OK)
 		return code;
-	print_verdict(path, c.unknown_count);
+	print_verdict(path, c.unknown_count, found->damage[0] != '\0');
 	code = visit_jobs(&c, print_if_cancel_was_lost);
 	if (c.cancelled_count > 0)
 		puts("\nThese jobs were cancelled or replaced on the dropped side, but are "
@@ -274,15 +275,17 @@ static int report(struct client *client, struct data_dir *dir, const struct keyr
 			    "cannot read %s: %s; to give up its jobs and clear the problem, "
 			    "remove " DROPPED_DIR_SUFFIX " from its name",
 			    path, error);
-	if (found.damage[0] != '\0')
-		fail(EXIT_OK, "warning: %s may have had more jobs: %s", path, found.damage);
-	const int code = compare(client, found.map, path);
+	const int code = compare(client, &found, path);
 
 	kv_close(found.map);
 	if (code != EXIT_OK)
 		return code;
 	print_way_to_clear(path);
-	return EXIT_OK;
+	if (found.damage[0] == '\0')
+		return EXIT_OK;
+	(void)fflush(stdout);
+	return fail(EXIT_ERROR, "the list may lack jobs, because %s is damaged: %s", path,
+		    found.damage);
 }
 
 /* The user has chosen to give that state up, or has dealt with it, so it is no problem. */
@@ -327,10 +330,13 @@ static int report_all(struct client *client, const char *data_dir, const struct 
 		char path[PATH_MAX + NAME_MAX + 2];
 
 		snprintf(path, sizeof(path), "%s/%s", data_dir, entries[i]->d_name);
-		if (!has_dropped_dir)
+		if (!has_dropped_dir) {
 			print_way_to_compare(path);
-		else if (code == EXIT_OK && is_dropped_dir(entries[i]))
-			code = report(client, &dir, keyring, path);
+		} else if (is_dropped_dir(entries[i])) {
+			const int result = report(client, &dir, keyring, path);
+
+			code = code == EXIT_OK ? result : code;
+		}
 		free(entries[i]);
 	}
 	free(entries);
