@@ -8,6 +8,7 @@
 #include "core/proto/release.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/role/schema_upgrade.h"
+#include "sched/director/control/role/standbys.h"
 #include "sched/director/control/workers/failing_workers.h"
 
 #define REFUSAL_TRIAL_US (5 * SECOND_US)
@@ -39,7 +40,7 @@ static bool is_expected(const struct worker_entry *node)
 /* A window is for work that may cut the power. A scheduler is needed even then. */
 static bool is_in_maintenance(const struct director *d, const struct worker_entry *node)
 {
-	return !node->is_scheduler && window_table_covers(&d->window_table, node);
+	return !standbys_is_scheduler(d, node) && window_table_covers(&d->window_table, node);
 }
 
 /* After a restart of this node, gossip no longer knows of one that was already dead. */
@@ -171,8 +172,9 @@ static uint64_t expiry_us(const struct director *d, const struct worker_entry *n
 static void list_down(const struct director *d, const struct worker_entry *node,
 		      struct problem_list *list)
 {
-	struct problem *problem = worker_problems_add(
-		list, node->is_scheduler ? PROBLEM_SCHEDULER_DOWN : PROBLEM_WORKER_DOWN, node, "");
+	const enum problem_kind kind =
+		standbys_is_scheduler(d, node) ? PROBLEM_SCHEDULER_DOWN : PROBLEM_WORKER_DOWN;
+	struct problem *problem = worker_problems_add(list, kind, node, "");
 
 	problem->since_us = node->absence.since_us;
 	problem->deadline_us = expiry_us(d, node);
