@@ -81,7 +81,7 @@ static enum file_verdict ask_about_file(struct client *client, char detail[PROBL
 
 /* The node may read another file than this command, or read it as another user. It handles a signal
  * by the end of the next turn of its loop, and each response takes a turn, so the third is current. */
-static int check_reload(struct client *client, bool has_answered, int refusal_code)
+static int check_reload(struct client *client, bool has_answered)
 {
 	enum file_verdict verdict = has_answered ? FILE_ACCEPTED : FILE_NOT_ANSWERED;
 	char detail[PROBLEM_TEXT_MAX] = "";
@@ -89,17 +89,16 @@ static int check_reload(struct client *client, bool has_answered, int refusal_co
 	for (int turn = 0; turn < 3 && verdict != FILE_NOT_ANSWERED; turn++)
 		verdict = ask_about_file(client, detail);
 	if (verdict == FILE_REFUSED)
-		return fail(refusal_code, "%sthe node keeps its previous settings; %s",
-			    refusal_code == EXIT_OK ? "warning: " : "", detail);
+		return fail(EXIT_CONFIG, "the node keeps its previous settings; %s", detail);
 	if (verdict == FILE_NOT_ANSWERED)
 		fail(0,
 		     "warning: the node was told to reload, but has not confirmed it; see its log");
 	return EXIT_OK;
 }
 
-/* Send SIGHUP, as `systemctl reload` does, to the process behind the socket. Returns
- * `refusal_code` if that refuses its file. With EXIT_OK, a node that is down is no failure either. */
-static int reload(struct command_context *ctx, int refusal_code)
+/* Send SIGHUP, as `systemctl reload` does, to the process behind the socket. With `may_await_start`, it is
+ * no failure that the node is down, or has yet to restart into this release. */
+static int reload(struct command_context *ctx, bool may_await_start)
 {
 	struct ucred peer = {.pid = 0};
 	socklen_t len = sizeof(peer);
@@ -109,7 +108,7 @@ static int reload(struct command_context *ctx, int refusal_code)
 	if (code != EXIT_OK)
 		return code;
 	code = client_connect(ctx->client, ctx->config);
-	if (code == EXIT_UNAVAILABLE && refusal_code == EXIT_OK)
+	if (code == EXIT_UNAVAILABLE && may_await_start)
 		return fail(EXIT_OK, "warning: the change applies at the node's next start: %s",
 			    ctx->client->error);
 	if (code != EXIT_OK)
@@ -120,18 +119,17 @@ static int reload(struct command_context *ctx, int refusal_code)
 					     RELOAD_TIMEOUT_MS, NULL) == EXIT_OK;
 
 	if (ctx->client->release.refusal[0])
-		return fail(refusal_code == EXIT_OK ? EXIT_OK : EXIT_ERROR, "%s%s",
-			    refusal_code == EXIT_OK ? "warning: " : "",
-			    ctx->client->release.refusal);
+		return fail(may_await_start ? EXIT_OK : EXIT_ERROR, "%s%s",
+			    may_await_start ? "warning: " : "", ctx->client->release.refusal);
 	if (kill(peer.pid, SIGHUP) < 0)
 		return fail(EXIT_DENIED, "only root and the node's own user may reload it: %s",
 			    strerror(errno));
-	return check_reload(ctx->client, has_answered, refusal_code);
+	return check_reload(ctx->client, has_answered);
 }
 
 static int run_reload(struct command_context *ctx)
 {
-	const int code = reload(ctx, EXIT_CONFIG);
+	const int code = reload(ctx, false);
 
 	return code == EXIT_OK ? cluster_policy_await(ctx->client, ctx->config, &(struct policy){0})
 			       : code;
@@ -188,8 +186,8 @@ static int save_and_apply(struct command_context *ctx, struct config_change *cha
 	if (config->origin[SETTING_job_account] == ORIGIN_FLAG &&
 	    config->job_account == JOB_ACCOUNT_SUBMITTER)
 		warn_about_accounts(ctx);
-	if (!needs_restart) /* the setting is saved, whatever the node says */
-		return reload(ctx, EXIT_OK);
+	if (!needs_restart)
+		return reload(ctx, true);
 	if (node_starter_of_settings(config) != STARTER_DEV)
 		return config_change_restart(change);
 	puts("`witan dev` rewrites that file when it starts; restart it with these flags instead");
@@ -270,14 +268,14 @@ static int set_cluster_part(struct command_context *ctx, struct config_change *c
 			    "a scheduler: %s%s",
 			    policy_format(changes).s, saved_note);
 	if (answer != EXIT_OK)
-		fail(EXIT_OK, "warning: the cluster's policy is not changed now: %s",
+		fail(EXIT_OK, "warning: no director has confirmed the change of the policy: %s",
 		     ctx->client->error);
 	/* UPGRADE_FROM(0.6.0): its node refuses the request, and cannot reload these. */
 	const bool cannot_reload = answer == EXIT_USAGE || answer == EXIT_UNAVAILABLE;
 	int code = save_and_apply_part(ctx, change, PART_CLUSTER, cannot_reload);
 
 	if (code != EXIT_OK && answer != EXIT_OK)
-		return fail(code, "the cluster's policy was not changed: %s%s",
+		return fail(code, "check with `witan config show` whether the cluster has %s%s",
 			    policy_format(changes).s, saved_note);
 	if (code != EXIT_OK)
 		return fail(EXIT_OK,
@@ -350,7 +348,7 @@ static int run_set(struct command_context *ctx)
 	if (code == EXIT_OK)
 		warn_about_shared_settings(config);
 	if (code == EXIT_OK && config_change_is_interrupted())
-		fail(EXIT_OK, "interrupted too late to cancel; all settings were saved");
+		fail(EXIT_OK, "interrupted too late to cancel");
 	config_change_end(&change);
 	return code;
 }
