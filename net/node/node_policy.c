@@ -340,12 +340,27 @@ void node_policy_init(struct node *n, const struct disk_reader *disk)
 		p->save_us = n->now_us;
 }
 
+/* An edit that is taken back may be on its way. So the return to the cluster's value is an edit too. */
+static void settle_reverted_edits(struct node *n)
+{
+	struct node_policy *p = &n->policy;
+	struct policy reverted = policy_subtract(&p->edits, &p->own);
+
+	reverted.given &= p->own.given & ~policy_subtract(&p->own, &p->cluster).given;
+	if (policy_is_empty(&reverted))
+		return;
+	p->settled = policy_merge(&p->settled, &reverted);
+	p->save_us = n->now_us;
+}
+
 void node_policy_reload(struct node *n)
 {
 	struct node_policy *p = &n->policy;
 	const struct policy previous = p->own;
 
 	p->own = policy_of_config(n->config, ORIGIN_FILE);
+	if (p->refusal[0] == '\0')
+		settle_reverted_edits(n);
 	p->refusal[0] = '\0';
 	if (!is_scheduler(n) && !is_same(&previous, &p->own)) {
 		p->settled = policy_merge(&p->settled, &p->own);
