@@ -168,6 +168,13 @@ def test_setting_is_previewed_and_then_reloaded(a, b, c, d):
     assert agent_pids(d) == before
 
 
+def test_policy_that_a_stopped_worker_cannot_set_fails_the_run(a, b, c, d):
+    d.root("systemctl stop worker")
+    output = play(a.rootfs, CURRENT, f"--limit d {WITH_SLURM}", fails=True, history_jobs=123)
+    expect(output, r"(?s)^fatal: \[d\].*as root on a scheduler")
+    d.root("sed -i /^history_jobs/d /etc/witan/witan.conf")
+
+
 def test_incompatible_worker_fails_the_run(a, b, c, d):
     output = play(a.rootfs, CURRENT, f"--limit d {WITH_SLURM}", fails=True, suspicion_beta=5)
     expect(output, r"(?s)^TASK \[Check that no worker.*^fatal: \[d\].*suspicion_beta")

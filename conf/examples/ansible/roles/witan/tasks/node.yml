@@ -72,3 +72,8 @@
 - name: Wait for the voters after a change
   ansible.builtin.import_tasks: voters.yml
   when: witan_needs_install or witan_changes | default([]) | length > 0
+
+# Only a running node can tell whether the cluster has those values, or set them.
+- name: Check the policy that a stopped node could not pass on
+  ansible.builtin.include_tasks: settings.yml
+  when: witan_configure.rc | default(0) == 69

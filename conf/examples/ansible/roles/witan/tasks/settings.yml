@@ -31,5 +31,5 @@
       ansible.builtin.command: witan config set --{{ witan_changes | map('quote') | join(' --') }}
       register: witan_configure
       changed_when: true
-      # 69: the settings are saved, but there is no node to reload.
+      # 69: the settings are saved, but a stopped node cannot pass on the cluster's policy. See the end of node.yml.
       failed_when: witan_configure.rc not in [0, 69]
