@@ -406,7 +406,7 @@ static void enter_stopping_worker(struct node *n)
 	if (options->leave)
 		worker_move_results(n->worker, n->now_us);
 	if (options->moves_always && !options->drain) {
-		own_leases_give_up_always(n->worker);
+		own_leases_stop_always(n->worker);
 		if (own_leases_count_always(n->worker) > 0)
 			n->lifecycle.phase_deadline_us = last_report_deadline_us(n);
 	}

@@ -62,7 +62,7 @@ uint32_t own_leases_count_held_always(const struct worker *w)
 	return count;
 }
 
-void own_leases_give_up_always(struct worker *w)
+void own_leases_stop_always(struct worker *w)
 {
 	w->gives_up_always = true;
 }

@@ -16,8 +16,8 @@ bool own_leases_allow_start(const struct worker *w, const struct spool_entry *en
 uint32_t own_leases_count_always(const struct worker *w);
 /* Likewise of spool_held_count(). */
 uint32_t own_leases_count_held_always(const struct worker *w);
-/* For an agent that stops for good, but leaves its other attempts running. */
-void own_leases_give_up_always(struct worker *w);
+/* Stop the attempts of jobs with `always`. For an agent that will not restart, but leaves the others running. */
+void own_leases_stop_always(struct worker *w);
 /* Such an attempt never ends by itself, so it is stopped once the worker waits to become idle. */
 void own_leases_turn(struct worker *w);
 bool own_leases_have_work(const struct worker *w);
