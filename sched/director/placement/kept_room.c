@@ -29,22 +29,9 @@ static bool has_room(const struct worker_entry *worker, const struct job_entry *
 	return fit_check(worker, &need, NULL) == FIT_OK;
 }
 
-/* Other jobs with `always` never give their room up. */
-static bool can_get_room(const struct worker_entry *worker, const struct job_need *need)
+static bool never_frees_room(const struct job_entry *job, const void *)
 {
-	struct room left = room_of(&worker->capacity);
-
-	for (const struct job_entry *job = worker_jobs_first(worker); job;
-	     job = worker_jobs_next(job)) {
-		const struct job_size *size = &job->flow->job_class->size;
-
-		if (!size->is_always || job->has_vacated)
-			continue;
-		if (need->alone || job_size_runs_alone(size, &worker->capacity))
-			return false;
-		room_subtract(&left, &worker->capacity, size);
-	}
-	return room_fits(&left, &worker->capacity, &need->size);
+	return job->is_always;
 }
 
 /* One that has room, or else each in turn, because its jobs may never end. NULL if there is none. */
@@ -65,7 +52,8 @@ static const struct worker_entry *find_alternative(const struct worker_table *ta
 
 		if (reject == PLACEMENT_OK)
 			return worker;
-		if (reject == PLACEMENT_NO_ROOM && !full && can_get_room(worker, &req.need))
+		if (reject == PLACEMENT_NO_ROOM && !full &&
+		    fit_always_beside(worker, &req.need, never_frees_room, nullptr))
 			full = worker;
 	}
 	return full;
@@ -94,9 +82,9 @@ static void add_rooms_of(struct room_list *list, const struct plan_request *requ
 	if (!may_keep_room(entry) || !always_limits_allow(request->index, entry->flow))
 		return;
 	request->read_hints(request->context, entry, &hints);
-	const struct worker_entry *last = worker_table_find(table, hints.preferred);
+	const struct worker_entry *last = worker_table_find(table, hints.last_worker);
 	const struct worker_entry *other =
-		hints.keeps_failing ? find_alternative(table, entry, hints.preferred) : NULL;
+		hints.keeps_failing ? find_alternative(table, entry, hints.last_worker) : NULL;
 
 	if (last && has_room(last, entry))
 		add_room(list, entry, last);

@@ -50,14 +50,13 @@ static void note_waiting_starts(const struct snapshot *s, const struct queue_pla
 	}
 }
 
-/* Only the task of a job that keeps room has no worker; see kept_room.h. */
 static void note_kept_room(const struct snapshot *s)
 {
 	for (uint32_t i = 0; i < s->task_count; i++) {
 		const struct job_entry *job = s->tasks[i].entry;
 		struct worker_hold *holds = s->workers[s->tasks[i].worker].entry->holds;
 
-		if (s->tasks[i].size->is_always && !job->worker)
+		if (plan_task_is_kept_room(&s->tasks[i]))
 			holds[0] = holds[1] =
 				(struct worker_hold){job->id, job->flow->submitter->level};
 	}

@@ -456,13 +456,59 @@ static void append_failed_prologs(const struct worker_entry *worker, struct reas
 		append(text, " (%.24s: %s)", worker_entry_name(worker, name), detail);
 }
 
-/* For a group that is not full. */
-static void append_group_limit(const struct worker_group *group, const struct job_flow *flow,
-			       struct reason_buffer *text)
+/* Appends nothing and returns false unless the job waits for a group's limit. */
+static bool append_group_limit(const struct worker_table *table,
+			       const struct placement_requirements *req, struct reason_buffer *text)
 {
-	append(text, "group %s allows %u active jobs or tasks, and has %u; the job has %u tasks",
-	       group->name, group->record.max_active, group->active_jobs,
-	       job_size_tasks(&flow->job_class->size));
+	const struct worker_group *group = req->group, *all = table->groups[0];
+
+	if (req->need.size.is_always) /* see always_limits.h */
+		return false;
+	const struct worker_group *too_small =
+		req->flow ? job_flow_full_group(table, req->flow) : NULL;
+
+	if (worker_group_is_full(all))
+		append(text, "the cluster is at its limit of active jobs: %" PRIu32,
+		       all->record.max_active);
+	else if (worker_group_is_full(group))
+		append(text, "group %s is at its limit of active jobs: %" PRIu32, group->name,
+		       group->record.max_active);
+	else if (too_small)
+		append(text,
+		       "group %s allows %u active jobs or tasks, and has %u; the job has %u tasks",
+		       too_small->name, too_small->record.max_active, too_small->active_jobs,
+		       job_size_tasks(&req->flow->job_class->size));
+	else
+		return false;
+	return true;
+}
+
+static void append_worker_reason(const struct worker_table *table,
+				 const struct placement_requirements *req,
+				 const struct worker_counts *counts, struct reason_buffer *text)
+{
+	const struct worker_group *group = req->group, *all = table->groups[0];
+
+	if (counts->in_group == 0 && group == all)
+		append(text, "no worker has registered yet");
+	else if (counts->in_group == 0)
+		append(text, "no worker is in group %s", group->name);
+	else if (counts->matching == 0)
+		append_unmet_constraint(table, req, text);
+	else if (counts->capable == 0 && counts->example[PLACEMENT_AVOIDED])
+		append(text, "waiting for another worker to reconnect");
+	else if (counts->capable == 0)
+		append_unsuitable(table, req, counts, text);
+	else if (counts->free == 0 && counts->example[PLACEMENT_NO_ROOM])
+		append_no_room(table, counts->example[PLACEMENT_NO_ROOM], req, text);
+	else
+		append_availability(req, counts,
+				    group == all && req->constraints.len == 0 &&
+					    !counts->example[PLACEMENT_GPU_ONLY] &&
+					    !counts->example[PLACEMENT_CANNOT_ISOLATE] &&
+					    !counts->example[PLACEMENT_TOO_SMALL] &&
+					    !counts->example[PLACEMENT_AVOIDED],
+				    text);
 }
 
 const char *placement_pending_reason(const struct worker_table *table,
@@ -482,34 +528,8 @@ const char *placement_pending_reason(const struct worker_table *table,
 		append_avoided(counts.example[PLACEMENT_AVOIDED], req, &text);
 	if (group != all && !group->has_record)
 		append(&text, "there is no group %s", group->name);
-	else if (worker_group_is_full(all))
-		append(&text, "the cluster is at its limit of active jobs: %" PRIu32,
-		       all->record.max_active);
-	else if (worker_group_is_full(group))
-		append(&text, "group %s is at its limit of active jobs: %" PRIu32, group->name,
-		       group->record.max_active);
-	else if (req->flow && job_flow_full_group(table, req->flow))
-		append_group_limit(job_flow_full_group(table, req->flow), req->flow, &text);
-	else if (counts.in_group == 0 && group == all)
-		append(&text, "no worker has registered yet");
-	else if (counts.in_group == 0)
-		append(&text, "no worker is in group %s", group->name);
-	else if (counts.matching == 0)
-		append_unmet_constraint(table, req, &text);
-	else if (counts.capable == 0 && counts.example[PLACEMENT_AVOIDED])
-		append(&text, "waiting for another worker to reconnect");
-	else if (counts.capable == 0)
-		append_unsuitable(table, req, &counts, &text);
-	else if (counts.free == 0 && counts.example[PLACEMENT_NO_ROOM])
-		append_no_room(table, counts.example[PLACEMENT_NO_ROOM], req, &text);
-	else
-		append_availability(req, &counts,
-				    group == all && req->constraints.len == 0 &&
-					    !counts.example[PLACEMENT_GPU_ONLY] &&
-					    !counts.example[PLACEMENT_CANNOT_ISOLATE] &&
-					    !counts.example[PLACEMENT_TOO_SMALL] &&
-					    !counts.example[PLACEMENT_AVOIDED],
-				    &text);
+	else if (!append_group_limit(table, req, &text))
+		append_worker_reason(table, req, &counts, &text);
 	if (counts.window && counts.free == 0)
 		append(&text, "; see maintenance window %s", counts.window->name);
 	return out;

@@ -472,7 +472,7 @@ struct resource_total *snapshot_owner_totals(const struct snapshot *s)
 	for (uint32_t i = 0; i < s->task_count; i++) {
 		const struct plan_task *task = &s->tasks[i];
 
-		if (!task->size->preemptible)
+		if (!task->size->preemptible && !plan_task_is_kept_room(task))
 			resource_total_add(&totals[task->owner], task->slots, task->held);
 	}
 	return totals;

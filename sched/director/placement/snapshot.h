@@ -54,6 +54,12 @@ struct plan_task {
 	bool is_extended; /* it is overdue, and a forecast has added the rest to its duration */
 };
 
+/* Whether the task stands for a job that does not run; see kept_room.h. */
+static inline bool plan_task_is_kept_room(const struct plan_task *task)
+{
+	return task->size->is_always && task->entry && !task->entry->worker;
+}
+
 /* The jobs of a flow that have yet to be started or planned. */
 struct job_cursor {
 	struct job_entry *job;
@@ -95,7 +101,9 @@ struct job_hints {
 	char affinity[NAME_MAX_LEN + 1]; /* equal keys prefer the same worker; may be empty */
 	struct id preferred;             /* a worker that has the job's data, or id_none */
 	bool may_preassign;
-	bool keeps_failing; /* on `preferred`; see kept_room.h */
+	/* During the backoff of a job with `always`; see kept_room.h. */
+	struct id last_worker;
+	bool keeps_failing; /* on that worker */
 };
 
 struct plan_request {

@@ -48,43 +48,26 @@ static bool is_eligible(const struct director *d, const struct worker_entry *wor
 }
 
 /* Preemptible jobs would be stopped for it. Any other job may keep its room for days. */
-static bool has_room_without(const struct worker_entry *worker, const struct job_need *need,
-			     const struct job_entry *leaving)
+static bool keeps_room(const struct job_entry *job, const void *leaving)
 {
-	struct room room = room_of(&worker->capacity);
-	uint32_t always_count = 0;
-
-	for (const struct job_entry *job = worker_jobs_first(worker); job;
-	     job = worker_jobs_next(job)) {
-		const struct job_size *size = &job->flow->job_class->size;
-
-		if (job == leaving || job->has_vacated || size->preemptible)
-			continue;
-		if (need->alone || job_size_runs_alone(size, &worker->capacity))
-			return false;
-		room_subtract(&room, &worker->capacity, size);
-		always_count += job->is_always;
-	}
-	return always_count < WORKER_ALWAYS_JOBS_MAX &&
-	       room_fits(&room, &worker->capacity, &need->size);
+	return job != leaving && !job->flow->job_class->size.preemptible;
 }
 
 /* Returns NULL if a worker could take the job. */
 static const char *check_workers(const struct director *d, const struct job_flow *flow,
 				 const struct job_entry *leaving, char text[REASON_TEXT_MAX])
 {
-	struct placement_requirements req = placement_flow_requirements(&d->workers, flow);
+	const struct placement_requirements req = placement_flow_requirements(&d->workers, flow);
 	const struct worker_entry *without_room = NULL;
 	char name[NAME_MAX_LEN + 1];
 
-	req.avoidance = AVOID_NONE;
 	worker_group_refresh(&d->workers, req.group);
 	for (uint32_t i = 0; i < req.group->member_count; i++) {
 		const struct worker_entry *worker = req.group->members[i].worker;
 
 		if (!is_eligible(d, worker, &req))
 			continue;
-		if (has_room_without(worker, &req.need, leaving))
+		if (fit_always_beside(worker, &req.need, keeps_room, leaving))
 			return NULL;
 		without_room = worker;
 	}

@@ -10,6 +10,7 @@
 #include "sched/director/control/context.h"
 #include "sched/director/control/workers/announce.h"
 #include "sched/director/model/worker_group.h"
+#include "sched/director/placement/always_limits.h"
 #include "sched/director/placement/placement.h"
 #include "sched/job/arrays/row_files.h"
 
@@ -246,6 +247,32 @@ static enum wait_cause wait_cause_of(enum owner_bound bound)
 	return bound >= BOUND_NAMED ? WAIT_CAUSE_OWNER_RESOURCE : WAIT_CAUSE_OWNER_JOBS;
 }
 
+static enum wait_cause always_wait_reason(const struct director *d, const struct job_flow *flow,
+					  char text[REASON_TEXT_MAX])
+{
+	const struct limit_excess excess = always_limits_owner_excess(&d->jobs, flow, nullptr);
+	const struct worker_group *group = always_limits_full_group(&d->jobs, flow, nullptr);
+	struct owner owner;
+
+	if (excess.bound != BOUND_NONE &&
+	    owner_parse(d->map, flow->submitter->owner->key, &owner)) {
+		snprintf(text, REASON_TEXT_MAX,
+			 "%.40s is at the limit %.27s=%.16s, with %.16s in use by jobs with "
+			 "`always`; the job needs %.16s",
+			 owner_text(d->map, &owner).s, excess.name,
+			 limit_text(excess.unit, excess.limit).s,
+			 limit_text(excess.unit, excess.used).s,
+			 limit_text(excess.unit, excess.needed).s);
+		return wait_cause_of(excess.bound);
+	}
+	if (!group)
+		return WAIT_CAUSE_NONE;
+	snprintf(text, REASON_TEXT_MAX,
+		 "group %s is at its limit of active jobs, with %" PRIu32 " that have `always`",
+		 group->name, group->record.max_active);
+	return WAIT_CAUSE_GROUP_LIMIT;
+}
+
 enum wait_cause limit_checks_wait_reason(const struct director *d, const struct job_flow *flow,
 					 char text[REASON_TEXT_MAX])
 {
@@ -257,6 +284,8 @@ enum wait_cause limit_checks_wait_reason(const struct director *d, const struct 
 	const struct id holder = job_flow_limit_holder(queue, flow, SCOPE_OWNER);
 	struct owner owner;
 
+	if (!is_too_large && flow->job_class->size.is_always)
+		return always_wait_reason(d, flow, text);
 	if (!is_too_large)
 		excess = job_flow_find_excess(flow);
 	if (excess.bound == BOUND_NONE && id_is_none(holder))

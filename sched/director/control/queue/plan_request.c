@@ -31,8 +31,8 @@ static void read_backoff_hints(const struct job *job, struct job_hints *out)
 
 	if (count == 0)
 		return;
-	out->preferred = attempts[count - 1].worker;
-	out->keeps_failing = count > 1 && id_equal(attempts[count - 2].worker, out->preferred);
+	out->last_worker = attempts[count - 1].worker;
+	out->keeps_failing = count > 1 && id_equal(attempts[count - 2].worker, out->last_worker);
 }
 
 void plan_request_read_hints(const void *context, const struct job_entry *entry,

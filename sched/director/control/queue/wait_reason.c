@@ -223,8 +223,9 @@ static enum wait_cause placement_reason(const struct director *d, const struct j
 	if (result_quota_wait_reason(d, entry->flow, out))
 		return WAIT_CAUSE_OTHER;
 	memcpy(out, explain_flow(d, entry->flow)->reason, REASON_TEXT_MAX);
-	return job_flow_full_group(&d->workers, entry->flow) ? WAIT_CAUSE_GROUP_LIMIT
-							     : WAIT_CAUSE_OTHER;
+	if (!entry->is_always && job_flow_full_group(&d->workers, entry->flow))
+		return WAIT_CAUSE_GROUP_LIMIT;
+	return WAIT_CAUSE_OTHER;
 }
 
 enum wait_cause wait_reason_find(const struct director *d, const struct job_entry *entry,
