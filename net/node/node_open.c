@@ -318,6 +318,7 @@ static void open_director(struct node *n, const struct node_options *options)
 		.is_unavailable = node_files_is_unavailable,
 		.spare_room = node_files_spare_room,
 		.store_duty = store_duty_of,
+		.is_store_scheduler = store_duty_is_scheduler,
 		.remove_member = member_removal_send,
 		.context = n,
 	};

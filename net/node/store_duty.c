@@ -21,3 +21,15 @@ enum store_duty store_duty_of(void *context, struct id node)
 	}
 	return DUTY_NONE;
 }
+
+bool store_duty_is_scheduler(void *context, struct id node)
+{
+	const struct node *n = context;
+	struct store_description store;
+
+	store_describe(n->store, n->now_us, &store);
+	for (uint32_t i = 0; i < store.member_count; i++)
+		if (id_equal(store.members[i].node, node))
+			return store.members[i].is_scheduler;
+	return false;
+}

@@ -98,6 +98,8 @@ struct director_config {
 	uint64_t (*spare_room)(void *context);
 	/* Optional: whether the store can do without this node, as for a reboot. */
 	enum store_duty (*store_duty)(void *context, struct id node);
+	/* Optional: whether the store lists this node as a scheduler. A standby knows that too. */
+	bool (*is_store_scheduler)(void *context, struct id node);
 	void *context;
 
 	/* Retention of ended jobs. */

@@ -94,6 +94,7 @@ struct store_member {
 	struct id replica; /* identifies its copy of the data */
 	const char *name;  /* "" if unknown */
 	const char *role;  /* for display */
+	bool is_scheduler; /* not a witness */
 	bool votes;
 	bool healthy;      /* reachable and able to write */
 	bool has_position; /* `position` and `lag` are known */

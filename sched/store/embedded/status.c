@@ -340,6 +340,7 @@ static struct store_member describe_member(const struct embedded_store *s,
 		.replica = member->voter,
 		.name = known == NULL ? member->name : known->name,
 		.role = role_name(s, member),
+		.is_scheduler = member->scheduler,
 		.votes = member->votes,
 		.healthy = is_up(s, member),
 	};

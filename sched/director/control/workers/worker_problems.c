@@ -8,7 +8,6 @@
 #include "core/proto/release.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/role/schema_upgrade.h"
-#include "sched/director/control/role/standbys.h"
 #include "sched/director/control/workers/failing_workers.h"
 
 #define REFUSAL_TRIAL_US (5 * SECOND_US)
@@ -37,10 +36,20 @@ static bool is_expected(const struct worker_entry *node)
 	       node->reboot.state != REBOOT_RESTARTING && node->reboot.state != REBOOT_FAILED;
 }
 
+/* After a restart of this node, gossip no longer knows the role of one that was already dead. */
+static bool is_scheduler(const struct director *d, const struct worker_entry *node)
+{
+	if (node->has_node_info)
+		return node->is_scheduler;
+	return node->is_scheduler || node->is_working_scheduler ||
+	       (d->config.is_store_scheduler &&
+		d->config.is_store_scheduler(d->config.context, node->id));
+}
+
 /* A window is for work that may cut the power. A scheduler is needed even then. */
 static bool is_in_maintenance(const struct director *d, const struct worker_entry *node)
 {
-	return !standbys_is_scheduler(d, node) && window_table_covers(&d->window_table, node);
+	return !is_scheduler(d, node) && window_table_covers(&d->window_table, node);
 }
 
 /* After a restart of this node, gossip no longer knows of one that was already dead. */
@@ -173,7 +182,7 @@ static void list_down(const struct director *d, const struct worker_entry *node,
 		      struct problem_list *list)
 {
 	const enum problem_kind kind =
-		standbys_is_scheduler(d, node) ? PROBLEM_SCHEDULER_DOWN : PROBLEM_WORKER_DOWN;
+		is_scheduler(d, node) ? PROBLEM_SCHEDULER_DOWN : PROBLEM_WORKER_DOWN;
 	struct problem *problem = worker_problems_add(list, kind, node, "");
 
 	problem->since_us = node->absence.since_us;
@@ -216,7 +225,7 @@ static void list_absence(const struct director *d, const struct worker_entry *no
 
 	if ((!has_left && !is_down(node)) || !is_expected(node) || is_in_maintenance(d, node))
 		return;
-	if (!node->is_scheduler && worker_table_is_replaced(&d->workers, node))
+	if (!is_scheduler(d, node) && worker_table_is_replaced(&d->workers, node))
 		return;
 	if (!has_left)
 		list_down(d, node, list);
