@@ -399,7 +399,9 @@ static const struct command subcommands[] = {
 			"Saves the settings given as flags and reloads the local node. If "
 			"one of them needs a restart, restarts its systemd unit instead; "
 			"running jobs continue. If the node then does not work, restores "
-			"the previous settings and exits with 78. A setting of the cluster's "
+			"the previous settings and exits with 78. It also exits with 78, with the "
+			"settings saved, if the node refuses to reload its file. A setting of the "
+			"cluster's "
 			"policy changes for all nodes, also under `witan agent`.",
 		.examples = {"sudo witan config set --in_process_worker=yes"},
 		.run = run_set,

@@ -340,13 +340,16 @@ void node_policy_init(struct node *n, const struct disk_reader *disk)
 		p->save_us = n->now_us;
 }
 
-/* An edit that is taken back may be on its way. So the return to the cluster's value is an edit too. */
+/* An edit that is taken back may be on its way, or have arrived. So the return to the cluster's value is an edit
+ * too, and so is the next change of that setting. */
 static void settle_reverted_edits(struct node *n)
 {
 	struct node_policy *p = &n->policy;
 	struct policy reverted = policy_subtract(&p->edits, &p->own);
 
-	reverted.given &= p->own.given & ~policy_subtract(&p->own, &p->cluster).given;
+	/* Where neither value is the cluster's, the return to an overridden value must change nothing. */
+	reverted.given &= p->own.given & ~(policy_subtract(&p->own, &p->cluster).given &
+					   policy_subtract(&p->edits, &p->cluster).given);
 	if (policy_is_empty(&reverted))
 		return;
 	p->settled = policy_merge(&p->settled, &reverted);

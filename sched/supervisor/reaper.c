@@ -4,7 +4,9 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <sys/prctl.h>
+#include <unistd.h>
 
+#include "core/os/linux_compat.h"
 #include "core/os/process.h"
 #include "core/proto/rpc.h"
 #include "sched/os/reaper_protocol.h"
@@ -18,7 +20,7 @@ int reaper_main(const char *keeper_pid)
 		return EXIT_OK;
 	descendants_signal(SIGKILL);
 	/* Closes the listener. A process that hangs in the kernel must not delay the next keeper. */
-	process_become_helper(REAPER_NAME);
+	(void)syscall(SYS_close_range, STDERR_FILENO + 1u, ~0u, 0u);
 	descendants_kill();
 	return EXIT_OK;
 }

@@ -268,7 +268,7 @@ static enum wait_cause always_wait_reason(const struct director *d, const struct
 	if (!group)
 		return WAIT_CAUSE_NONE;
 	snprintf(text, REASON_TEXT_MAX,
-		 "group %s is at its limit of active jobs, with %" PRIu32 " that have `always`",
+		 "group %s is at its limit of active jobs: %" PRIu32 ", all with `always`",
 		 group->name, group->record.max_active);
 	return WAIT_CAUSE_GROUP_LIMIT;
 }

@@ -73,7 +73,7 @@
   ansible.builtin.import_tasks: voters.yml
   when: witan_needs_install or witan_changes | default([]) | length > 0
 
-# Only a running node can tell whether the cluster has those values, or set them.
-- name: Check the policy that a stopped node could not pass on
+# Only a running node can tell whether the cluster's policy has the wanted values, or set them.
+- name: Check the settings of a node that was stopped
   ansible.builtin.include_tasks: settings.yml
-  when: witan_configure.rc | default(0) == 69
+  when: "'joined' in witan_state and 'running' not in witan_state and not ansible_check_mode"
