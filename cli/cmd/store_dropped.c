@@ -275,6 +275,9 @@ static int report(struct client *client, struct data_dir *dir, const struct keyr
 			    "cannot read %s: %s; to give up its jobs and clear the problem, "
 			    "remove " DROPPED_DIR_SUFFIX " from its name",
 			    path, error);
+	if (found.damage[0] == '\0' && found.last_sync_us == 0)
+		snprintf(found.damage, sizeof(found.damage),
+			 "it lacks a valid file `synced`, which tells where its log ends");
 	const int code = compare(client, &found, path);
 
 	kv_close(found.map);
