@@ -209,11 +209,11 @@ int cluster_policy_check_pending(struct client *client, const struct config *con
 
 	if (code == EXIT_OK)
 		return EXIT_OK;
-	return fail(
-		code,
-		"the cluster's policy will not take %s, because only a scheduler passes on a "
-		"value, and only a new one; repeat the command when this node reaches a director",
-		policy_format(&rest).s);
+	return fail(code,
+		    "the cluster's policy will not take %s, because only a scheduler passes on a "
+		    "value, and only a new one; repeat the command on a scheduler that reaches a "
+		    "director",
+		    policy_format(&rest).s);
 }
 
 /* A node with a port of its own keeps it. */
@@ -251,6 +251,22 @@ static void warn_about_edits(const struct known_policy *known)
 		     policy_format(&known->edits).s);
 }
 
+/* The director has accepted `changes`, so the refusal concerns the file's other edits. */
+static int report_refusal(const struct known_policy *known, const struct policy *changes)
+{
+	const struct policy refused = policy_subtract(&known->edits, changes);
+
+	if (policy_is_empty(changes))
+		return fail(EXIT_CONFIG,
+			    "the cluster's policy does not take %s: %s; see `witan config show`",
+			    policy_format(&refused).s, known->refusal);
+	if (policy_is_empty(&refused))
+		return EXIT_OK;
+	return fail(EXIT_OK,
+		    "warning: the file also has %s, which the cluster's policy does not take: %s",
+		    policy_format(&refused).s, known->refusal);
+}
+
 int cluster_policy_await(struct client *client, const struct config *config,
 			 const struct policy *changes)
 {
@@ -265,10 +281,7 @@ int cluster_policy_await(struct client *client, const struct config *config,
 			break;
 		}
 		if (known.refusal[0])
-			return fail(EXIT_CONFIG,
-				    "the cluster's policy does not take %s: %s; see `witan config "
-				    "show`",
-				    policy_format(&known.edits).s, known.refusal);
+			return report_refusal(&known, changes);
 		const bool has_no_policy =
 			policy_is_empty(&known.settings) && policy_is_empty(changes);
 		const bool is_done = policy_is_empty(&known.edits) && shows(&known, *changes);

@@ -30,6 +30,6 @@ bool cluster_policy_lacks(struct client *client, const struct config *config,
 int cluster_policy_check_pending(struct client *client, const struct config *config,
 				 const struct policy *changes);
 /* Wait until the local node has passed on its edits and shows `changes`, which may be empty. Prints why
- * if it does not, and returns EXIT_CONFIG if the director refuses the edits. */
+ * if it does not, and without `changes` returns EXIT_CONFIG if the director refuses the edits. */
 int cluster_policy_await(struct client *client, const struct config *config,
 			 const struct policy *changes);

@@ -243,6 +243,7 @@ int config_change_restart(struct config_change *change)
 	if (!install_is_used_by_units(change->install)) {
 		if (!change->has_asked_for_restart)
 			puts("restart the node to apply the change");
+		(void)fflush(stdout);
 		change->has_asked_for_restart = true;
 		return EXIT_OK;
 	}
