@@ -1,7 +1,17 @@
-/* Sums up the running jobs with `always`. */
+/* Sums up the jobs with `always` that run or keep room. */
 #include "sched/director/placement/always_limits.h"
 
 #include "sched/director/model/worker_group.h"
+
+bool always_limits_is_between_attempts(const struct job_entry *entry)
+{
+	return entry->state == JOB_SCHEDULED && job_size_any(&entry->flow->job_class->size);
+}
+
+static bool counts(const struct job_entry *entry, const struct job_entry *leaving)
+{
+	return entry != leaving && (entry->worker || always_limits_is_between_attempts(entry));
+}
 
 struct limit_excess always_limits_owner_excess(const struct job_index *index,
 					       const struct job_flow *flow,
@@ -16,7 +26,7 @@ struct limit_excess always_limits_owner_excess(const struct job_index *index,
 	for (uint32_t i = 0; i < index->always.count; i++) {
 		const struct job_entry *other = index->always.entries[i];
 
-		if (!other->worker || other == leaving || other->flow->submitter->owner != owner)
+		if (!counts(other, leaving) || other->flow->submitter->owner != owner)
 			continue;
 		const struct job_size held = job_flow_counted_size(other->flow);
 
@@ -40,7 +50,7 @@ const struct worker_group *always_limits_full_group(const struct job_index *inde
 	for (uint32_t i = 0; i < index->always.count; i++) {
 		const struct job_entry *other = index->always.entries[i];
 
-		if (!other->worker || other == leaving)
+		if (!counts(other, leaving))
 			continue;
 		count++;
 		count_in_group += other->flow->job_class->group == group;
@@ -50,8 +60,9 @@ const struct worker_group *always_limits_full_group(const struct job_index *inde
 	return worker_group_allows(group, count_in_group) ? NULL : group;
 }
 
-bool always_limits_allow(const struct job_index *index, const struct job_flow *flow)
+bool always_limits_allow(const struct job_index *index, const struct job_flow *flow,
+			 const struct job_entry *leaving)
 {
-	return always_limits_owner_excess(index, flow, NULL).bound == BOUND_NONE &&
-	       !always_limits_full_group(index, flow, NULL);
+	return always_limits_owner_excess(index, flow, leaving).bound == BOUND_NONE &&
+	       !always_limits_full_group(index, flow, leaving);
 }

@@ -26,28 +26,6 @@ struct job_need fit_need_on(const struct worker_entry *worker, const struct job_
 	return need;
 }
 
-bool fit_always_beside(const struct worker_entry *worker, const struct job_need *need,
-		       bool (*stays)(const struct job_entry *job, const void *context),
-		       const void *context)
-{
-	struct room room = room_of(&worker->capacity);
-	uint32_t always_count = 0;
-
-	for (const struct job_entry *job = worker_jobs_first(worker); job;
-	     job = worker_jobs_next(job)) {
-		const struct job_size *size = &job->flow->job_class->size;
-
-		if (job->has_vacated || !stays(job, context))
-			continue;
-		if (need->alone || job_size_runs_alone(size, &worker->capacity))
-			return false;
-		room_subtract(&room, &worker->capacity, size);
-		always_count += job->is_always;
-	}
-	return always_count < WORKER_ALWAYS_JOBS_MAX &&
-	       room_fits(&room, &worker->capacity, &need->size);
-}
-
 static enum fit check_free(const struct worker_entry *worker, const struct job_need *need)
 {
 	if (worker->allocations.exclusive)

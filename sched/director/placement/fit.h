@@ -25,11 +25,6 @@ enum fit fit_check(const struct worker_entry *worker, const struct job_need *nee
  * the owner's running jobs, or else by itself. */
 bool fit_exceeds_limit(const struct worker_entry *worker, const struct job_flow *flow, bool now);
 
-/* Whether a job with `always` would fit there if only the jobs that `stays` accepts were left. */
-bool fit_always_beside(const struct worker_entry *worker, const struct job_need *need,
-		       bool (*stays)(const struct job_entry *job, const void *context),
-		       const void *context);
-
 /* What a job needs on this worker: all of its CPU or memory, if the job asks for more. */
 struct job_need fit_need_on(const struct worker_entry *worker, const struct job_size *size);
 

@@ -180,6 +180,14 @@ static void charge_owners(struct snapshot *s)
 	free(totals);
 }
 
+static bool has_running_task(const struct snapshot *s)
+{
+	for (uint32_t i = 0; i < s->task_count; i++)
+		if (!plan_task_is_kept_room(&s->tasks[i]))
+			return true;
+	return false;
+}
+
 /* The end of a task, or the start or end of a window. */
 static int64_t next_event_ms(const struct snapshot *s)
 {
@@ -225,7 +233,7 @@ static enum forecast_result run_forward(struct run *run)
 		const int64_t next_ms = next_event_ms(s);
 
 		if (next_ms > horizon_ms && s->flow_count > 0)
-			return s->task_count > 0 ? FORECAST_ENDLESS : FORECAST_NONE;
+			return has_running_task(s) ? FORECAST_ENDLESS : FORECAST_NONE;
 		advance(s, next_ms);
 	}
 	return s->lacks_flows ? FORECAST_TOO_FAR : FORECAST_NONE;

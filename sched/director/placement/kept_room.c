@@ -3,21 +3,24 @@
 
 #include <stdlib.h>
 
-#include "core/base/grow.h"
+#include "core/base/must.h"
 #include "sched/director/model/worker_group.h"
 #include "sched/director/placement/always_limits.h"
 #include "sched/director/placement/fit.h"
 #include "sched/director/placement/placement.h"
+#include "sched/director/placement/worker_set.h"
 
-static bool may_keep_room(const struct job_entry *entry)
-{
-	return entry->state == JOB_SCHEDULED && job_size_any(&entry->flow->job_class->size);
-}
+struct claim {
+	struct job_entry *job;
+	struct id last_worker;
+	const struct worker_entry *worker; /* NULL while it has no room */
+	bool wants_other;
+};
 
 bool kept_room_exists(const struct job_index *index)
 {
 	for (uint32_t i = 0; i < index->always.count; i++)
-		if (may_keep_room(index->always.entries[i]))
+		if (always_limits_is_between_attempts(index->always.entries[i]))
 			return true;
 	return false;
 }
@@ -26,70 +29,59 @@ static bool has_room(const struct worker_entry *worker, const struct job_entry *
 {
 	const struct job_need need = fit_need_on(worker, &entry->flow->job_class->size);
 
-	return fit_check(worker, &need, NULL) == FIT_OK;
+	return fit_check(worker, &need, nullptr) == FIT_OK;
 }
 
-static bool never_frees_room(const struct job_entry *job, const void *)
+static struct claim claim_last_room(const struct plan_request *request, struct job_entry *entry)
 {
-	return job->is_always;
-}
-
-/* One that has room, or else each in turn, because its jobs may never end. NULL if there is none. */
-static const struct worker_entry *find_alternative(const struct worker_table *table,
-						   const struct job_entry *entry, struct id failing)
-{
-	const struct placement_requirements req = placement_flow_requirements(table, entry->flow);
-	const struct worker_entry *full = NULL;
-
-	worker_group_refresh(table, req.group);
-	for (uint32_t i = 0; i < req.group->member_count; i++) {
-		const uint32_t member = (entry->attempt + i) % req.group->member_count;
-		const struct worker_entry *worker = req.group->members[member].worker;
-
-		if (id_equal(worker->id, failing))
-			continue;
-		const enum placement_reject reject = placement_check(table, worker, &req);
-
-		if (reject == PLACEMENT_OK)
-			return worker;
-		if (reject == PLACEMENT_NO_ROOM && !full &&
-		    fit_always_beside(worker, &req.need, never_frees_room, nullptr))
-			full = worker;
-	}
-	return full;
-}
-
-struct room_list {
-	struct kept_room *items;
-	uint32_t count, capacity;
-};
-
-static void add_room(struct room_list *list, struct job_entry *entry,
-		     const struct worker_entry *worker)
-{
-	const bool is_second = list->count > 0 && list->items[list->count - 1].job == entry;
-
-	GROW(list->items, list->capacity, list->count + 1, 4);
-	list->items[list->count++] = (struct kept_room){entry, worker->table_index, is_second};
-}
-
-static void add_rooms_of(struct room_list *list, const struct plan_request *request,
-			 struct job_entry *entry)
-{
-	const struct worker_table *table = request->index->workers;
 	struct job_hints hints;
 
-	if (!may_keep_room(entry) || !always_limits_allow(request->index, entry->flow))
-		return;
 	request->read_hints(request->context, entry, &hints);
-	const struct worker_entry *last = worker_table_find(table, hints.last_worker);
-	const struct worker_entry *other =
-		hints.keeps_failing ? find_alternative(table, entry, hints.last_worker) : NULL;
+	const struct worker_entry *last =
+		worker_table_find(request->index->workers, hints.last_worker);
 
-	if (last && has_room(last, entry))
-		add_room(list, entry, last);
-	if (other)
-		add_room(list, entry, other);
+	return (struct claim){.job = entry,
+			      .last_worker = hints.last_worker,
+			      .worker = last && has_room(last, entry) ? last : nullptr,
+			      .wants_other = hints.keeps_failing};
+}
+
+/* Kept room looks free, so the workers in `claimed` are passed over. */
+static void move_claim(const struct worker_table *table, struct claim *claim, uint64_t *claimed)
+{
+	const struct placement_requirements req =
+		placement_flow_requirements(table, claim->job->flow);
+
+	claim->wants_other = false;
+	worker_group_refresh(table, req.group);
+	for (uint32_t i = 0; i < req.group->member_count; i++) {
+		const struct worker_entry *worker = req.group->members[i].worker;
+
+		if (id_equal(worker->id, claim->last_worker) ||
+		    worker_set_has(claimed, worker->table_index) ||
+		    placement_check(table, worker, &req) != PLACEMENT_OK)
+			continue;
+		worker_set_put(claimed, worker->table_index, true);
+		claim->worker = worker;
+		return;
+	}
+}
+
+/* A job that gave up its room in an earlier plan goes first, or another would take its new one. */
+static void move_claims(const struct worker_table *table, struct claim *claims, uint32_t count)
+{
+	uint64_t *claimed = worker_set_new(table->count);
+
+	for (uint32_t i = 0; i < count; i++)
+		if (claims[i].worker)
+			worker_set_put(claimed, claims[i].worker->table_index, true);
+	for (uint32_t i = 0; i < count; i++)
+		if (claims[i].wants_other && !claims[i].worker)
+			move_claim(table, &claims[i], claimed);
+	for (uint32_t i = 0; i < count; i++)
+		if (claims[i].wants_other)
+			move_claim(table, &claims[i], claimed);
+	free(claimed);
 }
 
 static int compare_rooms(const void *a, const void *b)
@@ -103,13 +95,29 @@ static int compare_rooms(const void *a, const void *b)
 
 uint32_t kept_room_list(const struct plan_request *request, struct kept_room **out)
 {
-	const struct always_list *jobs = &request->index->always;
-	struct room_list list = {0};
+	const struct job_index *index = request->index;
+	uint32_t claim_count = 0, room_count = 0;
 
-	for (uint32_t i = 0; i < jobs->count; i++)
-		add_rooms_of(&list, request, jobs->entries[i]);
-	if (list.count > 1)
-		qsort(list.items, list.count, sizeof(*list.items), compare_rooms);
-	*out = list.items;
-	return list.count;
+	*out = nullptr;
+	if (!kept_room_exists(index))
+		return 0;
+	struct claim *claims = must_calloc(index->always.count, sizeof(*claims));
+	struct kept_room *rooms = must_calloc(index->always.count, sizeof(*rooms));
+
+	for (uint32_t i = 0; i < index->always.count; i++) {
+		struct job_entry *entry = index->always.entries[i];
+
+		if (always_limits_is_between_attempts(entry) &&
+		    always_limits_allow(index, entry->flow, entry))
+			claims[claim_count++] = claim_last_room(request, entry);
+	}
+	move_claims(index->workers, claims, claim_count);
+	for (uint32_t i = 0; i < claim_count; i++)
+		if (claims[i].worker)
+			rooms[room_count++] =
+				(struct kept_room){claims[i].job, claims[i].worker->table_index};
+	free(claims);
+	qsort(rooms, room_count, sizeof(*rooms), compare_rooms);
+	*out = rooms;
+	return room_count;
 }

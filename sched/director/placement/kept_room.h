@@ -2,7 +2,8 @@
  * queue would take that room, and the job would be down until some other job ends.
  *
  * The fault may lie with that worker, and a queue can keep all others full. So after two attempts in a row
- * on one worker, the job also claims room on another, which that worker's jobs free as they end. */
+ * on one worker, the job exchanges its room for the first that is free on another. It never has two, and
+ * waits for none: a job that is down takes no more from the queue than one that runs. */
 #pragma once
 
 #include "sched/director/placement/snapshot.h"
@@ -10,7 +11,6 @@
 struct kept_room {
 	struct job_entry *job;
 	uint32_t worker; /* its table_index */
-	bool is_second; /* the job will take only one of its rooms, so limits count only the first */
 };
 
 /* Whether any job may keep room. */

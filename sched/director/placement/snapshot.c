@@ -275,7 +275,8 @@ static void read_submitters(struct snapshot *s)
 
 static bool exceeds_always_limits(const struct snapshot *s, const struct job_flow *flow)
 {
-	return flow->job_class->size.is_always && !always_limits_allow(s->request.index, flow);
+	return flow->job_class->size.is_always &&
+	       !always_limits_allow(s->request.index, flow, nullptr);
 }
 
 static void read_flows_of(struct snapshot *s, uint32_t index, int64_t *budget, int64_t *size_budget)
@@ -380,12 +381,12 @@ static void read_task(struct snapshot *s, struct job_entry *entry, uint32_t work
 	s->has_preemptible_tasks |= task->is_preemptible;
 }
 
-/* A job that keeps room is planned as if it ran there. */
+/* A job that keeps room is planned as if it ran there, but holds up no other job through a limit. */
 static void read_kept_room(struct snapshot *s, const struct kept_room *room)
 {
 	s->workers[room->worker].slots++;
 	read_task(s, room->job, room->worker);
-	for (enum limit_scope scope = 0; room->is_second && scope < SCOPE_COUNT; scope++)
+	for (enum limit_scope scope = 0; scope < SCOPE_COUNT; scope++)
 		s->tasks[s->task_count - 1].limits[scope] = NO_INDEX;
 }
 

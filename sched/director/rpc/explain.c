@@ -251,17 +251,27 @@ static bool is_limit_kept_for_higher(const struct director *d, const struct job_
 	return false;
 }
 
-static bool is_worker_kept_for_higher(const struct worker_table *table, const struct job_flow *flow)
+/* No timeout gets a job into the room that a job with `always` keeps during its backoff. */
+static bool is_reservation(const struct director *d, const struct worker_hold *hold)
 {
+	const struct job_entry *holder = job_index_find(&d->jobs, hold->job);
+
+	return !holder || holder->state != JOB_SCHEDULED;
+}
+
+static bool is_worker_kept_for_higher(const struct director *d, const struct job_flow *flow)
+{
+	const struct worker_table *table = &d->workers;
 	const struct placement_requirements req = placement_flow_requirements(table, flow);
 
 	worker_group_refresh(table, req.group);
 	for (uint32_t i = 0; i < req.group->member_count; i++) {
 		const struct worker_entry *worker = req.group->members[i].worker;
-		const uint32_t level = worker->holds[req.need.size.preemptible].level;
+		const struct worker_hold *hold = &worker->holds[req.need.size.preemptible];
 
 		/* A start that waits for a preemption has the highest level, whatever its priority. */
-		if (level > flow->submitter->level && level != UINT32_MAX &&
+		if (hold->level > flow->submitter->level && hold->level != UINT32_MAX &&
+		    is_reservation(d, hold) &&
 		    placement_check(table, worker, &req) == PLACEMENT_NO_ROOM &&
 		    fit_check(worker, &req.need, flow) == FIT_HELD)
 			return true;
@@ -282,7 +292,7 @@ static void append_missing_timeout(const struct director *d, const struct job_fl
 	if (window && !window_is_active(window, d->workers.windows->now_ms))
 		text_append(out, size,
 			    "; without a --timeout, its length is estimated from other jobs");
-	else if (is_limit_kept_for_higher(d, flow) || is_worker_kept_for_higher(&d->workers, flow))
+	else if (is_limit_kept_for_higher(d, flow) || is_worker_kept_for_higher(d, flow))
 		text_append(out, size,
 			    "; without a --timeout it could delay a job of a higher priority");
 }

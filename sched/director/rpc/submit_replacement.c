@@ -14,7 +14,8 @@
 
 /* Among the owner's jobs of one name. Each may be NULL. */
 struct predecessors {
-	const struct job_entry *holder;  /* it has the attempt, and may be cancelling already */
+	/* It has the attempt or keeps room for the next, and may be cancelling already. */
+	const struct job_entry *holder;
 	const struct job_entry *at_risk; /* it runs on, or starts once the holder has ended */
 };
 
@@ -28,7 +29,7 @@ static struct predecessors find_predecessors(const struct director *d, const cha
 	struct job job;
 
 	while ((entry = always_jobs_next_named(d, owner.key, name, &position, &job))) {
-		if (entry->worker)
+		if (entry->worker || always_limits_is_between_attempts(entry))
 			found.holder = entry;
 		if (entry->state == JOB_PENDING ||
 		    (entry->worker && entry->state != JOB_CANCELLING))
@@ -48,9 +49,25 @@ static bool is_eligible(const struct director *d, const struct worker_entry *wor
 }
 
 /* Preemptible jobs would be stopped for it. Any other job may keep its room for days. */
-static bool keeps_room(const struct job_entry *job, const void *leaving)
+static bool has_room_without(const struct worker_entry *worker, const struct job_need *need,
+			     const struct job_entry *leaving)
 {
-	return job != leaving && !job->flow->job_class->size.preemptible;
+	struct room room = room_of(&worker->capacity);
+	uint32_t always_count = 0;
+
+	for (const struct job_entry *job = worker_jobs_first(worker); job;
+	     job = worker_jobs_next(job)) {
+		const struct job_size *size = &job->flow->job_class->size;
+
+		if (job == leaving || job->has_vacated || size->preemptible)
+			continue;
+		if (need->alone || job_size_runs_alone(size, &worker->capacity))
+			return false;
+		room_subtract(&room, &worker->capacity, size);
+		always_count += job->is_always;
+	}
+	return always_count < WORKER_ALWAYS_JOBS_MAX &&
+	       room_fits(&room, &worker->capacity, &need->size);
 }
 
 /* Returns NULL if a worker could take the job. */
@@ -67,7 +84,7 @@ static const char *check_workers(const struct director *d, const struct job_flow
 
 		if (!is_eligible(d, worker, &req))
 			continue;
-		if (fit_always_beside(worker, &req.need, keeps_room, leaving))
+		if (has_room_without(worker, &req.need, leaving))
 			return NULL;
 		without_room = worker;
 	}

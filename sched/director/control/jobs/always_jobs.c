@@ -79,7 +79,7 @@ static void start(struct director *d, struct job_entry *entry)
 {
 	struct lone_start lone = {.job = entry};
 
-	if (failover_may_assign(d) && always_limits_allow(&d->jobs, entry->flow) &&
+	if (failover_may_assign(d) && always_limits_allow(&d->jobs, entry->flow, nullptr) &&
 	    find_worker(d, entry, &lone.member))
 		plan_starts_carry_out_lone(d, lone);
 }
