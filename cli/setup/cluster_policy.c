@@ -254,7 +254,8 @@ static void warn_about_edits(const struct known_policy *known)
 /* The director has accepted `changes`, so the refusal concerns the file's other edits. */
 static int report_refusal(const struct known_policy *known, const struct policy *changes)
 {
-	const struct policy refused = policy_subtract(&known->edits, changes);
+	const struct policy in_force = policy_merge(&known->settings, changes);
+	const struct policy refused = policy_subtract(&known->edits, &in_force);
 
 	if (policy_is_empty(changes))
 		return fail(EXIT_CONFIG,

@@ -8,9 +8,14 @@ bool always_limits_is_between_attempts(const struct job_entry *entry)
 	return entry->state == JOB_SCHEDULED && job_size_any(&entry->flow->job_class->size);
 }
 
+/* Also while the store commits its return to the queue, or a job that waits for the limit would overtake it. */
 static bool counts(const struct job_entry *entry, const struct job_entry *leaving)
 {
-	return entry != leaving && (entry->worker || always_limits_is_between_attempts(entry));
+	const bool is_returning =
+		entry->state == JOB_QUEUED && entry->attempt > 0 && !job_entry_is_committed(entry);
+
+	return entry != leaving &&
+	       (entry->worker || is_returning || always_limits_is_between_attempts(entry));
 }
 
 struct limit_excess always_limits_owner_excess(const struct job_index *index,
@@ -45,7 +50,7 @@ const struct worker_group *always_limits_full_group(const struct job_index *inde
 	const struct worker_group *all = index->workers->groups[0], *group = flow->job_class->group;
 	uint32_t count = 1, count_in_group = 1;
 
-	if (!job_flow_full_group(index->workers, flow))
+	if (all->record.max_active == 0 && group->record.max_active == 0)
 		return NULL;
 	for (uint32_t i = 0; i < index->always.count; i++) {
 		const struct job_entry *other = index->always.entries[i];

@@ -8,7 +8,6 @@
 #include "sched/director/placement/always_limits.h"
 #include "sched/director/placement/fit.h"
 #include "sched/director/placement/placement.h"
-#include "sched/director/placement/worker_set.h"
 
 struct claim {
 	struct job_entry *job;
@@ -46,8 +45,26 @@ static struct claim claim_last_room(const struct plan_request *request, struct j
 			      .wants_other = hints.keeps_failing};
 }
 
-/* Kept room looks free, so the workers in `claimed` are passed over. */
-static void move_claim(const struct worker_table *table, struct claim *claim, uint64_t *claimed)
+/* Kept room looks free to placement_check(). */
+static bool fits_beside_claims(const struct worker_entry *worker, const struct job_need *need,
+			       const struct claim *claims, uint32_t count)
+{
+	struct room room = worker->allocations.free;
+
+	for (uint32_t i = 0; i < count; i++) {
+		const struct job_size *size = &claims[i].job->flow->job_class->size;
+
+		if (claims[i].worker != worker)
+			continue;
+		if (need->alone || job_size_runs_alone(size, &worker->capacity))
+			return false;
+		room_subtract(&room, &worker->capacity, size);
+	}
+	return room_fits(&room, &worker->capacity, &need->size);
+}
+
+static void move_claim(const struct worker_table *table, struct claim *claim,
+		       const struct claim *claims, uint32_t count)
 {
 	const struct placement_requirements req =
 		placement_flow_requirements(table, claim->job->flow);
@@ -57,31 +74,24 @@ static void move_claim(const struct worker_table *table, struct claim *claim, ui
 	for (uint32_t i = 0; i < req.group->member_count; i++) {
 		const struct worker_entry *worker = req.group->members[i].worker;
 
-		if (id_equal(worker->id, claim->last_worker) ||
-		    worker_set_has(claimed, worker->table_index) ||
-		    placement_check(table, worker, &req) != PLACEMENT_OK)
-			continue;
-		worker_set_put(claimed, worker->table_index, true);
-		claim->worker = worker;
-		return;
+		if (!id_equal(worker->id, claim->last_worker) &&
+		    placement_check(table, worker, &req) == PLACEMENT_OK &&
+		    fits_beside_claims(worker, &req.need, claims, count)) {
+			claim->worker = worker;
+			return;
+		}
 	}
 }
 
 /* A job that gave up its room in an earlier plan goes first, or another would take its new one. */
 static void move_claims(const struct worker_table *table, struct claim *claims, uint32_t count)
 {
-	uint64_t *claimed = worker_set_new(table->count);
-
-	for (uint32_t i = 0; i < count; i++)
-		if (claims[i].worker)
-			worker_set_put(claimed, claims[i].worker->table_index, true);
 	for (uint32_t i = 0; i < count; i++)
 		if (claims[i].wants_other && !claims[i].worker)
-			move_claim(table, &claims[i], claimed);
+			move_claim(table, &claims[i], claims, count);
 	for (uint32_t i = 0; i < count; i++)
 		if (claims[i].wants_other)
-			move_claim(table, &claims[i], claimed);
-	free(claimed);
+			move_claim(table, &claims[i], claims, count);
 }
 
 static int compare_rooms(const void *a, const void *b)

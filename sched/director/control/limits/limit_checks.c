@@ -257,7 +257,7 @@ static enum wait_cause always_wait_reason(const struct director *d, const struct
 	if (excess.bound != BOUND_NONE &&
 	    owner_parse(d->map, flow->submitter->owner->key, &owner)) {
 		snprintf(text, REASON_TEXT_MAX,
-			 "%.40s is at the limit %.27s=%.16s, with %.16s in use by jobs with "
+			 "%.40s is at the limit %.27s=%.16s, with %.16s taken by jobs with "
 			 "`always`; the job needs %.16s",
 			 owner_text(d->map, &owner).s, excess.name,
 			 limit_text(excess.unit, excess.limit).s,
