@@ -112,7 +112,8 @@ struct job_entry {
 	bool has_affinity : 1;
 	bool is_packing_job : 1;
 	bool is_always : 1;
-	bool awaits_repeat : 1; /* for control/jobs/always_jobs.c */
+	bool awaits_repeat : 1;  /* for control/jobs/always_jobs.c */
+	bool inherits_place : 1; /* see placement/always_limits.h */
 	unsigned name_hash : 7;
 	unsigned element_wait : 2;      /* enum element_wait */
 	bool lacks_checkpoint : 1;      /* see checkpoint_needs_consent() */

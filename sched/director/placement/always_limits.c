@@ -1,4 +1,4 @@
-/* Sums up the jobs with `always` that run or keep room. */
+/* Sums up the jobs with `always` that count towards a limit. */
 #include "sched/director/placement/always_limits.h"
 
 #include "sched/director/model/worker_group.h"
@@ -8,19 +8,36 @@ bool always_limits_is_between_attempts(const struct job_entry *entry)
 	return entry->state == JOB_SCHEDULED && job_size_any(&entry->flow->job_class->size);
 }
 
-/* Also while the store commits its return to the queue, or a job that waits for the limit would overtake it. */
-static bool counts(const struct job_entry *entry, const struct job_entry *leaving)
+bool always_limits_has_place(const struct job_entry *entry)
 {
-	const bool is_returning =
-		entry->state == JOB_QUEUED && entry->attempt > 0 && !job_entry_is_committed(entry);
+	return entry->state != JOB_STOPPED && (entry->attempt > 0 || entry->inherits_place);
+}
 
-	return entry != leaving &&
-	       (entry->worker || is_returning || always_limits_is_between_attempts(entry));
+const struct job_entry *always_limits_find_placed(const struct job_index *index,
+						  const struct job_flow *flow)
+{
+	for (uint32_t i = 0; i < index->always.count; i++) {
+		const struct job_entry *entry = index->always.entries[i];
+
+		if (entry->flow == flow && entry->state == JOB_QUEUED &&
+		    always_limits_has_place(entry))
+			return entry;
+	}
+	return nullptr;
+}
+
+static bool counts(const struct job_entry *entry, const struct job_entry *self)
+{
+	if (entry == self)
+		return false;
+	if (self && always_limits_has_place(self))
+		return entry->worker || always_limits_is_between_attempts(entry);
+	return always_limits_has_place(entry);
 }
 
 struct limit_excess always_limits_owner_excess(const struct job_index *index,
 					       const struct job_flow *flow,
-					       const struct job_entry *leaving)
+					       const struct job_entry *self)
 {
 	const struct owner_entry *owner = flow->submitter->owner;
 	const struct job_size size = job_flow_counted_size(flow);
@@ -31,7 +48,7 @@ struct limit_excess always_limits_owner_excess(const struct job_index *index,
 	for (uint32_t i = 0; i < index->always.count; i++) {
 		const struct job_entry *other = index->always.entries[i];
 
-		if (!counts(other, leaving) || other->flow->submitter->owner != owner)
+		if (!counts(other, self) || other->flow->submitter->owner != owner)
 			continue;
 		const struct job_size held = job_flow_counted_size(other->flow);
 
@@ -45,7 +62,7 @@ struct limit_excess always_limits_owner_excess(const struct job_index *index,
 
 const struct worker_group *always_limits_full_group(const struct job_index *index,
 						    const struct job_flow *flow,
-						    const struct job_entry *leaving)
+						    const struct job_entry *self)
 {
 	const struct worker_group *all = index->workers->groups[0], *group = flow->job_class->group;
 	uint32_t count = 1, count_in_group = 1;
@@ -55,7 +72,7 @@ const struct worker_group *always_limits_full_group(const struct job_index *inde
 	for (uint32_t i = 0; i < index->always.count; i++) {
 		const struct job_entry *other = index->always.entries[i];
 
-		if (!counts(other, leaving))
+		if (!counts(other, self))
 			continue;
 		count++;
 		count_in_group += other->flow->job_class->group == group;
@@ -66,8 +83,8 @@ const struct worker_group *always_limits_full_group(const struct job_index *inde
 }
 
 bool always_limits_allow(const struct job_index *index, const struct job_flow *flow,
-			 const struct job_entry *leaving)
+			 const struct job_entry *self)
 {
-	return always_limits_owner_excess(index, flow, leaving).bound == BOUND_NONE &&
-	       !always_limits_full_group(index, flow, leaving);
+	return always_limits_owner_excess(index, flow, self).bound == BOUND_NONE &&
+	       !always_limits_full_group(index, flow, self);
 }

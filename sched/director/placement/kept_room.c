@@ -69,7 +69,6 @@ static void move_claim(const struct worker_table *table, struct claim *claim,
 	const struct placement_requirements req =
 		placement_flow_requirements(table, claim->job->flow);
 
-	claim->wants_other = false;
 	worker_group_refresh(table, req.group);
 	for (uint32_t i = 0; i < req.group->member_count; i++) {
 		const struct worker_entry *worker = req.group->members[i].worker;
@@ -78,20 +77,29 @@ static void move_claim(const struct worker_table *table, struct claim *claim,
 		    placement_check(table, worker, &req) == PLACEMENT_OK &&
 		    fits_beside_claims(worker, &req.need, claims, count)) {
 			claim->worker = worker;
+			claim->wants_other = false;
 			return;
 		}
 	}
 }
 
-/* A job that gave up its room in an earlier plan goes first, or another would take its new one. */
-static void move_claims(const struct worker_table *table, struct claim *claims, uint32_t count)
+static void move_claims_without_room(const struct worker_table *table, struct claim *claims,
+				     uint32_t count)
 {
 	for (uint32_t i = 0; i < count; i++)
 		if (claims[i].wants_other && !claims[i].worker)
 			move_claim(table, &claims[i], claims, count);
+}
+
+/* A job that gave up its room in an earlier plan goes first, or another would take its new one. That may also
+ * be the room that another leaves in each plan. */
+static void move_claims(const struct worker_table *table, struct claim *claims, uint32_t count)
+{
+	move_claims_without_room(table, claims, count);
 	for (uint32_t i = 0; i < count; i++)
-		if (claims[i].wants_other)
+		if (claims[i].wants_other && claims[i].worker)
 			move_claim(table, &claims[i], claims, count);
+	move_claims_without_room(table, claims, count);
 }
 
 static int compare_rooms(const void *a, const void *b)

@@ -275,8 +275,10 @@ static void read_submitters(struct snapshot *s)
 
 static bool exceeds_always_limits(const struct snapshot *s, const struct job_flow *flow)
 {
+	const struct job_index *index = s->request.index;
+
 	return flow->job_class->size.is_always &&
-	       !always_limits_allow(s->request.index, flow, nullptr);
+	       !always_limits_allow(index, flow, always_limits_find_placed(index, flow));
 }
 
 static void read_flows_of(struct snapshot *s, uint32_t index, int64_t *budget, int64_t *size_budget)

@@ -131,7 +131,7 @@ bool submit_replacement_admit(struct director *d, const struct job_spec *spec,
 	memcpy(job.owner, reply->caller.name, sizeof(job.owner));
 	memcpy(job.account, reply->caller.account, sizeof(job.account));
 	struct job_flow *flow = job_index_ref_flow(&d->jobs, &job);
-	const char *obstacle = check_start(d, flow, old.holder, text);
+	const char *obstacle = check_start(d, flow, old.holder ? old.holder : old.at_risk, text);
 
 	fair_queue_unref_flow(&d->jobs.fair_queue, flow);
 	if (!obstacle)

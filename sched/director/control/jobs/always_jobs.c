@@ -79,7 +79,7 @@ static void start(struct director *d, struct job_entry *entry)
 {
 	struct lone_start lone = {.job = entry};
 
-	if (failover_may_assign(d) && always_limits_allow(&d->jobs, entry->flow, nullptr) &&
+	if (failover_may_assign(d) && always_limits_allow(&d->jobs, entry->flow, entry) &&
 	    find_worker(d, entry, &lone.member))
 		plan_starts_carry_out_lone(d, lone);
 }
@@ -125,13 +125,15 @@ static struct job_entry *next_predecessor(const struct director *d,
 	return NULL;
 }
 
-static void cancel_predecessors(struct director *d, const struct job_entry *successor)
+static void cancel_predecessors(struct director *d, struct job_entry *successor)
 {
 	struct dependency_reader reader = read_predecessors(d, successor);
 	struct job_entry *entry;
 
-	while ((entry = next_predecessor(d, &reader)))
+	while ((entry = next_predecessor(d, &reader))) {
+		successor->inherits_place |= always_limits_has_place(entry);
 		cancel(d, entry, successor);
+	}
 }
 
 static bool has_uncommitted_predecessor(const struct director *d, const struct job_entry *successor)
@@ -186,34 +188,22 @@ static void work_on(struct director *d, struct job_entry *entry)
 		worker_command_drain(d, entry);
 }
 
-/* Backwards, because the last entry takes the place of one that is cancelled. Returns whether any of
- * these jobs awaits a repeat. */
-static bool visit_jobs(struct director *d, bool have_run, bool repeats)
+/* Backwards, because the last entry takes the place of one that is cancelled. */
+static void always_jobs_turn(struct director *d)
 {
 	const struct always_list *list = &d->jobs.always;
+	const bool repeats = d->now_us >= d->always_jobs->repeat_us;
 	bool awaits_repeat = false;
 
 	for (uint32_t i = list->count; i > 0; i = (uint32_t)min_u64(i - 1, list->count)) {
 		struct job_entry *entry = list->entries[i - 1];
 
-		if ((entry->attempt > 0) != have_run)
-			continue;
 		if (needs_work(d, entry) && (repeats || !entry->awaits_repeat) &&
 		    txn_has_capacity(d))
 			work_on(d, entry);
 		entry->awaits_repeat = needs_work(d, entry);
 		awaits_repeat |= entry->awaits_repeat;
 	}
-	return awaits_repeat;
-}
-
-/* A job that starts again goes before a new one, with which it may share a limit. */
-static void always_jobs_turn(struct director *d)
-{
-	const bool repeats = d->now_us >= d->always_jobs->repeat_us;
-	bool awaits_repeat = visit_jobs(d, true, repeats);
-
-	awaits_repeat |= visit_jobs(d, false, repeats);
 	if (!awaits_repeat)
 		d->always_jobs->repeat_us = 0;
 	else if (repeats)

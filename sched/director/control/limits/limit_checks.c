@@ -250,8 +250,9 @@ static enum wait_cause wait_cause_of(enum owner_bound bound)
 static enum wait_cause always_wait_reason(const struct director *d, const struct job_flow *flow,
 					  char text[REASON_TEXT_MAX])
 {
-	const struct limit_excess excess = always_limits_owner_excess(&d->jobs, flow, nullptr);
-	const struct worker_group *group = always_limits_full_group(&d->jobs, flow, nullptr);
+	const struct job_entry *self = always_limits_find_placed(&d->jobs, flow);
+	const struct limit_excess excess = always_limits_owner_excess(&d->jobs, flow, self);
+	const struct worker_group *group = always_limits_full_group(&d->jobs, flow, self);
 	struct owner owner;
 
 	if (excess.bound != BOUND_NONE &&

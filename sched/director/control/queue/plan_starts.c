@@ -39,7 +39,8 @@ static bool can_continue(const struct starter *s)
 
 static bool has_room(const struct starter *s, const struct plan_start *start)
 {
-	if (start->job->is_always && !always_limits_allow(&s->d->jobs, start->job->flow, nullptr))
+	if (start->job->is_always &&
+	    !always_limits_allow(&s->d->jobs, start->job->flow, start->job))
 		return false;
 	for (uint32_t i = 0; i < start->nodes; i++) {
 		const struct worker_entry *worker = worker_of(s, start, i);
