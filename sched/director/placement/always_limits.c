@@ -26,11 +26,12 @@ const struct job_entry *always_limits_find_placed(const struct job_index *index,
 	return nullptr;
 }
 
-static bool counts(const struct job_entry *entry, const struct job_entry *self)
+static bool counts(const struct job_entry *entry, const struct job_flow *flow,
+		   const struct job_entry *self)
 {
 	if (entry == self)
 		return false;
-	if (self && always_limits_has_place(self))
+	if (self && self->flow == flow && always_limits_has_place(self))
 		return entry->worker || always_limits_is_between_attempts(entry);
 	return always_limits_has_place(entry);
 }
@@ -48,7 +49,7 @@ struct limit_excess always_limits_owner_excess(const struct job_index *index,
 	for (uint32_t i = 0; i < index->always.count; i++) {
 		const struct job_entry *other = index->always.entries[i];
 
-		if (!counts(other, self) || other->flow->submitter->owner != owner)
+		if (!counts(other, flow, self) || other->flow->submitter->owner != owner)
 			continue;
 		const struct job_size held = job_flow_counted_size(other->flow);
 
@@ -72,7 +73,7 @@ const struct worker_group *always_limits_full_group(const struct job_index *inde
 	for (uint32_t i = 0; i < index->always.count; i++) {
 		const struct job_entry *other = index->always.entries[i];
 
-		if (!counts(other, self))
+		if (!counts(other, flow, self))
 			continue;
 		count++;
 		count_in_group += other->flow->job_class->group == group;

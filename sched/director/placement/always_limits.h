@@ -4,9 +4,12 @@
  * jobs start no more until the limits hold again. So a plan lets such a job wait for no limit, and leaves out one
  * that always_limits_allow() refuses.
  *
- * A job gets a place within the limits when it first starts, and passes it on to its replacement. A new job must
- * fit beside all that have a place. One with a place must fit only beside those that run or keep room, or
- * after a limit is lowered they would wait for each other. */
+ * A job gets a place within the limits when it is first assigned. A new job must fit beside all that have a place.
+ * One with a place must fit only beside those that run or keep room, or after a limit is lowered they would
+ * wait for each other.
+ *
+ * A replacement inherits the place if it fits there. Only the director that cancels the old job knows that, so
+ * after a failover before its first attempt, the replacement is a new job. */
 #pragma once
 
 #include "sched/director/model/job_index.h"

@@ -2,6 +2,7 @@
 #include "sched/director/placement/kept_room.h"
 
 #include <stdlib.h>
+#include <sys/queue.h>
 
 #include "core/base/must.h"
 #include "sched/director/model/worker_group.h"
@@ -14,7 +15,10 @@ struct claim {
 	struct id last_worker;
 	const struct worker_entry *worker; /* NULL while it has no room */
 	bool wants_other;
+	LIST_ENTRY(claim) link; /* among those on `worker` */
 };
+
+LIST_HEAD(claim_list, claim);
 
 bool kept_room_exists(const struct job_index *index)
 {
@@ -47,15 +51,14 @@ static struct claim claim_last_room(const struct plan_request *request, struct j
 
 /* Kept room looks free to placement_check(). */
 static bool fits_beside_claims(const struct worker_entry *worker, const struct job_need *need,
-			       const struct claim *claims, uint32_t count)
+			       const struct claim_list *claims)
 {
 	struct room room = worker->allocations.free;
+	const struct claim *claim;
 
-	for (uint32_t i = 0; i < count; i++) {
-		const struct job_size *size = &claims[i].job->flow->job_class->size;
+	LIST_FOREACH (claim, claims, link) {
+		const struct job_size *size = &claim->job->flow->job_class->size;
 
-		if (claims[i].worker != worker)
-			continue;
 		if (need->alone || job_size_runs_alone(size, &worker->capacity))
 			return false;
 		room_subtract(&room, &worker->capacity, size);
@@ -64,7 +67,7 @@ static bool fits_beside_claims(const struct worker_entry *worker, const struct j
 }
 
 static void move_claim(const struct worker_table *table, struct claim *claim,
-		       const struct claim *claims, uint32_t count)
+		       struct claim_list *by_worker)
 {
 	const struct placement_requirements req =
 		placement_flow_requirements(table, claim->job->flow);
@@ -72,34 +75,38 @@ static void move_claim(const struct worker_table *table, struct claim *claim,
 	worker_group_refresh(table, req.group);
 	for (uint32_t i = 0; i < req.group->member_count; i++) {
 		const struct worker_entry *worker = req.group->members[i].worker;
+		struct claim_list *claims = &by_worker[worker->table_index];
 
-		if (!id_equal(worker->id, claim->last_worker) &&
-		    placement_check(table, worker, &req) == PLACEMENT_OK &&
-		    fits_beside_claims(worker, &req.need, claims, count)) {
-			claim->worker = worker;
-			claim->wants_other = false;
-			return;
-		}
+		if (id_equal(worker->id, claim->last_worker) ||
+		    !fits_beside_claims(worker, &req.need, claims) ||
+		    placement_check(table, worker, &req) != PLACEMENT_OK)
+			continue;
+		if (claim->worker)
+			LIST_REMOVE(claim, link);
+		LIST_INSERT_HEAD(claims, claim, link);
+		claim->worker = worker;
+		claim->wants_other = false;
+		return;
 	}
 }
 
-static void move_claims_without_room(const struct worker_table *table, struct claim *claims,
-				     uint32_t count)
-{
-	for (uint32_t i = 0; i < count; i++)
-		if (claims[i].wants_other && !claims[i].worker)
-			move_claim(table, &claims[i], claims, count);
-}
-
-/* A job that gave up its room in an earlier plan goes first, or another would take its new one. That may also
- * be the room that another leaves in each plan. */
+/* A job that gave up its room in an earlier plan goes first, or another would take its new one. It also goes
+ * last, because its new room may be one that another job leaves in each plan. */
 static void move_claims(const struct worker_table *table, struct claim *claims, uint32_t count)
 {
-	move_claims_without_room(table, claims, count);
+	static const bool moves_those_with_room[] = {false, true, false};
+	struct claim_list *by_worker = must_calloc(table->count + 1, sizeof(*by_worker));
+
 	for (uint32_t i = 0; i < count; i++)
-		if (claims[i].wants_other && claims[i].worker)
-			move_claim(table, &claims[i], claims, count);
-	move_claims_without_room(table, claims, count);
+		if (claims[i].worker)
+			LIST_INSERT_HEAD(&by_worker[claims[i].worker->table_index], &claims[i],
+					 link);
+	for (size_t pass = 0; pass < sizeof(moves_those_with_room); pass++)
+		for (uint32_t i = 0; i < count; i++)
+			if (claims[i].wants_other &&
+			    (claims[i].worker != nullptr) == moves_those_with_room[pass])
+				move_claim(table, &claims[i], by_worker);
+	free(by_worker);
 }
 
 static int compare_rooms(const void *a, const void *b)

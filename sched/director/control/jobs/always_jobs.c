@@ -131,7 +131,8 @@ static void cancel_predecessors(struct director *d, struct job_entry *successor)
 	struct job_entry *entry;
 
 	while ((entry = next_predecessor(d, &reader))) {
-		successor->inherits_place |= always_limits_has_place(entry);
+		successor->inherits_place |= always_limits_has_place(entry) &&
+					     always_limits_allow(&d->jobs, successor->flow, entry);
 		cancel(d, entry, successor);
 	}
 }
