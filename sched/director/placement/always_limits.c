@@ -31,9 +31,12 @@ static bool counts(const struct job_entry *entry, const struct job_flow *flow,
 {
 	if (entry == self)
 		return false;
-	if (self && self->flow == flow && always_limits_has_place(self))
+	if (!self || !always_limits_has_place(self))
+		return always_limits_has_place(entry);
+	if (self->flow == flow)
 		return entry->worker || always_limits_is_between_attempts(entry);
-	return always_limits_has_place(entry);
+	/* A changed replacement. One that is pending shares the place of its predecessor, which may be `self`. */
+	return entry->state != JOB_PENDING && always_limits_has_place(entry);
 }
 
 struct limit_excess always_limits_owner_excess(const struct job_index *index,

@@ -101,7 +101,8 @@ static void move_claims(const struct worker_table *table, struct claim *claims, 
 		if (claims[i].worker)
 			LIST_INSERT_HEAD(&by_worker[claims[i].worker->table_index], &claims[i],
 					 link);
-	for (size_t pass = 0; pass < sizeof(moves_those_with_room); pass++)
+	for (size_t pass = 0; pass < sizeof(moves_those_with_room) / sizeof(*moves_those_with_room);
+	     pass++)
 		for (uint32_t i = 0; i < count; i++)
 			if (claims[i].wants_other &&
 			    (claims[i].worker != nullptr) == moves_those_with_room[pass])
