@@ -26,8 +26,19 @@ const struct job_entry *always_limits_find_placed(const struct job_index *index,
 	return nullptr;
 }
 
-static bool counts(const struct job_entry *entry, const struct job_flow *flow,
-		   const struct job_entry *self)
+static bool replaces(const struct job_index *index, const struct job_entry *entry,
+		     const struct job_entry *old)
+{
+	for (const struct dependency_edge *edge =
+		     dependency_index_first_edge(&index->dependencies, old->id);
+	     edge; edge = TAILQ_NEXT(edge, link))
+		if (id_equal(edge->dependent->job, entry->id))
+			return true;
+	return false;
+}
+
+static bool counts(const struct job_index *index, const struct job_entry *entry,
+		   const struct job_flow *flow, const struct job_entry *self)
 {
 	if (entry == self)
 		return false;
@@ -35,8 +46,8 @@ static bool counts(const struct job_entry *entry, const struct job_flow *flow,
 		return always_limits_has_place(entry);
 	if (self->flow == flow)
 		return entry->worker || always_limits_is_between_attempts(entry);
-	/* A changed replacement. One that is pending shares the place of its predecessor, which may be `self`. */
-	return entry->state != JOB_PENDING && always_limits_has_place(entry);
+	/* A changed replacement. It also replaces an earlier one that still waits for `self`. */
+	return always_limits_has_place(entry) && !replaces(index, entry, self);
 }
 
 struct limit_excess always_limits_owner_excess(const struct job_index *index,
@@ -52,7 +63,7 @@ struct limit_excess always_limits_owner_excess(const struct job_index *index,
 	for (uint32_t i = 0; i < index->always.count; i++) {
 		const struct job_entry *other = index->always.entries[i];
 
-		if (!counts(other, flow, self) || other->flow->submitter->owner != owner)
+		if (!counts(index, other, flow, self) || other->flow->submitter->owner != owner)
 			continue;
 		const struct job_size held = job_flow_counted_size(other->flow);
 
@@ -76,7 +87,7 @@ const struct worker_group *always_limits_full_group(const struct job_index *inde
 	for (uint32_t i = 0; i < index->always.count; i++) {
 		const struct job_entry *other = index->always.entries[i];
 
-		if (!counts(other, flow, self))
+		if (!counts(index, other, flow, self))
 			continue;
 		count++;
 		count_in_group += other->flow->job_class->group == group;
