@@ -182,6 +182,11 @@ void dependency_index_mark_dirty(struct dependency_index *index, struct id job)
 		mark_dirty(index, dependent);
 }
 
+struct dependent *dependency_index_find(const struct dependency_index *index, struct id job)
+{
+	return tree_find(&index->dependents, job);
+}
+
 bool dependency_index_has_dependents(const struct dependency_index *index, struct id job)
 {
 	return tree_find(&index->prerequisites, job) != NULL;

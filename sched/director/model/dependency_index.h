@@ -13,6 +13,7 @@
 #include "core/base/bytes.h"
 #include "core/base/id.h"
 #include "sched/job/job.h"
+#include "sched/job/records/input_list.h"
 #include "sched/job/spec/dependency.h"
 
 struct dependency_edge {
@@ -28,6 +29,8 @@ struct dependent {
 	TAILQ_ENTRY(dependent) dirty_link;
 	bool dirty;
 	uint32_t ends_awaited;
+	struct input_cursor
+		unready_input; /* where the last search of its inputs' archives stopped */
 	uint32_t edge_count;
 	struct dependency_edge edges[];
 };
@@ -65,6 +68,8 @@ void dependency_index_mark_elements(struct dependency_index *index, struct id ar
 void dependency_index_await(struct dependency_index *index, struct id job, uint32_t count);
 /* Queue a dependent again, for example because it could not be evaluated yet. */
 void dependency_index_mark_dirty(struct dependency_index *index, struct id job);
+/* NULL if the job has no dependencies. */
+struct dependent *dependency_index_find(const struct dependency_index *index, struct id job);
 bool dependency_index_has_dependents(const struct dependency_index *index, struct id job);
 /* The first of the edges to `job`, or NULL. */
 const struct dependency_edge *dependency_index_first_edge(const struct dependency_index *index,

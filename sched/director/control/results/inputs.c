@@ -185,6 +185,40 @@ struct id inputs_find_unreachable(const struct director *d, const struct job *jo
 	return id_none;
 }
 
+static enum input_status check_group(const struct director *d, const struct input_group *group,
+				     char reason[JOB_REASON_MAX])
+{
+	if (group->state == COPY_PENDING)
+		return INPUT_RUNNING;
+	if (group->state < COPY_UNREACHABLE)
+		return INPUT_READY;
+	explain_group(d, group, reason);
+	return group->state == COPY_UNREACHABLE ? INPUT_FAILED : INPUT_GONE;
+}
+
+/* Every copy that ends makes its dependent look again, so the search goes on where it has stopped. It
+ * starts over after the last archive, because an earlier one may have been lost since. */
+static enum input_status find_unready(const struct director *d, const struct job *job,
+				      uint32_t *count, char reason[JOB_REASON_MAX])
+{
+	struct dependent *dependent = dependency_index_find(&d->jobs.inputs, job->id);
+
+	must(dependent);
+	struct input_list list = input_list_open(d->map, job->spec.exec_options.files.inputs.text,
+						 dependent->unready_input);
+	struct input_group group;
+
+	for (; input_list_next(&list, &group); dependent->unready_input = list.cursor) {
+		const enum input_status status = check_group(d, &group, reason);
+
+		(*count)++;
+		if (status != INPUT_READY)
+			return status;
+	}
+	dependent->unready_input = (struct input_cursor){0};
+	return INPUT_READY;
+}
+
 /* Set the job's bundle if every archive can be read. Counts the jobs that it looks at. */
 static enum input_status list_archives(const struct director *d, struct job *job, uint32_t *count,
 				       struct buffer *env, char reason[JOB_REASON_MAX])
@@ -198,12 +232,7 @@ static enum input_status list_archives(const struct director *d, struct job *job
 
 	crypto_generichash_init(&listing.hash, NULL, 0, BLOB_HASH_SIZE);
 	for (; status == INPUT_READY && input_list_next(&list, &group); (*count)++) {
-		if (group.state == COPY_PENDING) {
-			status = INPUT_RUNNING;
-		} else if (group.state >= COPY_UNREACHABLE) {
-			status = group.state == COPY_UNREACHABLE ? INPUT_FAILED : INPUT_GONE;
-			explain_group(d, &group, reason);
-		}
+		status = check_group(d, &group, reason);
 		for (uint32_t i = 0; status == INPUT_READY && i < group.count; i++)
 			add_entry(d, &listing, &group.entries[i]);
 		add_skipped_steps(&listing, &group);
@@ -234,10 +263,12 @@ static void evaluate_dependent(struct director *d, struct job_entry *entry, uint
 		return;
 	enum input_status status = check_inputs(d, job.spec.exec_options.files.inputs.text, reason);
 
+	if (status != INPUT_READY && status != INPUT_GONE)
+		return; /* inputs_wait_reason() explains it */
+	if (status == INPUT_READY)
+		status = find_unready(d, &job, count, reason);
 	if (status == INPUT_READY)
 		status = list_archives(d, &job, count, &env, reason);
-	else if (status != INPUT_GONE)
-		return; /* inputs_wait_reason() explains it */
 	if (status == INPUT_GONE)
 		job_cancel(&job, reason, txn_stamp(d));
 	else if (status == INPUT_READY && job.state == JOB_PENDING && !job_must_wait(&job))
