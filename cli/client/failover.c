@@ -124,7 +124,8 @@ static int call_director(struct client *c, struct call *call, struct bytes *body
 
 	if (client_is_retryable(code) || code == EXIT_INTERRUPTED)
 		return code;
-	failover_use_key(c, call->method);
+	if (!c->key[0])
+		failover_use_key(c, call->method);
 	code = repeat_until_answered(c, call, body);
 	const bool is_unknown = code != EXIT_OK && call->may_be_applied &&
 				!rpc_method_info((uint8_t)call->method)->repeatable &&

@@ -7,31 +7,39 @@
 #include "cli/base/clock.h"
 #include "cli/client/arguments.h"
 #include "cli/client/failover.h"
+#include "cli/client/item_list.h"
+#include "core/base/must.h"
 
 #define TICK_MS 100
 
 struct slot {
 	bool used;
+	bool is_list; /* it stands for all items that have not started, and not for `item` */
 	uint32_t item;
 	uint64_t request_id; /* 0 if the request is to be sent */
 	int64_t retry_ms;
-	char key[JOB_KEY_MAX + 1];
 };
 
 struct window {
 	const struct pipeline *pipeline;
 	struct client *client;
 	struct slot slots[CLIENT_WINDOW];
-	uint32_t started, finished;
+	struct item_list unstarted;
+	uint32_t running_count; /* of items that have a slot of their own */
+	char key[JOB_KEY_MAX + 1];
 	int64_t answered_ms;
 	int code; /* why it has given up; EXIT_OK until then */
 };
 
+static uint32_t count_left(const struct window *w)
+{
+	return w->running_count + item_list_count_left(&w->unstarted);
+}
+
 static void start_item(struct window *w, struct slot *slot)
 {
-	*slot = (struct slot){.used = true, .item = w->started++};
-	failover_use_key(w->client, w->pipeline->method);
-	memcpy(slot->key, w->client->key, sizeof(slot->key));
+	*slot = (struct slot){.used = true, .item = item_list_take(&w->unstarted)};
+	w->running_count++;
 }
 
 static void send_requests(struct window *w)
@@ -39,14 +47,16 @@ static void send_requests(struct window *w)
 	const int64_t now_ms = monotonic_ms();
 
 	for (struct slot *slot = w->slots; slot < w->slots + CLIENT_WINDOW; slot++) {
-		if (!slot->used && w->started < w->pipeline->item_count)
+		if (!slot->used && !w->slots[0].is_list && item_list_count_left(&w->unstarted) > 0)
 			start_item(w, slot);
 		if (!slot->used || slot->request_id || now_ms < slot->retry_ms)
 			continue;
 		const struct bytes arguments =
-			ARGUMENTS(w->pipeline->encode, w->pipeline->context, slot->item);
+			slot->is_list
+				? ARGUMENTS(item_list_encode, &w->unstarted)
+				: ARGUMENTS(w->pipeline->encode, w->pipeline->context, slot->item);
 
-		memcpy(w->client->key, slot->key, sizeof(slot->key));
+		memcpy(w->client->key, w->key, sizeof(w->key));
 		slot->request_id = client_send(w->client, w->pipeline->method, id_none, arguments);
 	}
 	w->client->key[0] = '\0';
@@ -60,12 +70,12 @@ static void give_up_item(struct window *w, struct slot *slot, struct rpc_respons
 	response.error = bytes_str(error);
 	(void)w->pipeline->handle(w->pipeline->context, slot->item, &response);
 	*slot = (struct slot){0};
-	w->finished++;
+	w->running_count--;
 }
 
 static bool may_repeat(const struct window *w)
 {
-	return w->pipeline->is_idempotent || failover_may_repeat(w->pipeline->method);
+	return failover_may_repeat(w->pipeline->method);
 }
 
 static void handle_response(struct window *w, struct slot *slot,
@@ -86,8 +96,14 @@ static void handle_response(struct window *w, struct slot *slot,
 		return;
 	}
 	w->answered_ms = monotonic_ms();
+	if (slot->is_list) {
+		item_list_handle(&w->unstarted, response);
+		if (w->unstarted.is_refused)
+			*slot = (struct slot){0};
+		return;
+	}
 	slot->used = !w->pipeline->handle(w->pipeline->context, slot->item, response);
-	w->finished += !slot->used;
+	w->running_count -= !slot->used;
 }
 
 static void handle_lost_connection(struct window *w, struct slot *slot)
@@ -126,14 +142,22 @@ static bool is_late(const struct window *w)
 
 int pipeline_run(const struct pipeline *pipeline, struct client *c)
 {
-	struct window w = {.pipeline = pipeline, .client = c, .answered_ms = monotonic_ms()};
+	struct window w = {.pipeline = pipeline,
+			   .client = c,
+			   .unstarted.requests = pipeline,
+			   .answered_ms = monotonic_ms()};
 
-	while (w.finished < pipeline->item_count) {
+	must(!pipeline->sends_lists || may_repeat(&w));
+	w.slots[0].used = w.slots[0].is_list = pipeline->sends_lists;
+	failover_use_key(c, pipeline->method);
+	memcpy(w.key, c->key, sizeof(w.key));
+	c->key[0] = '\0';
+	while (count_left(&w) > 0) {
 		if (client_is_interrupted(c))
 			return client_fail(c, EXIT_INTERRUPTED, "interrupted");
 		if (is_late(&w)) {
 			snprintf(c->error, sizeof(c->error), "timed out with %u of %u left",
-				 pipeline->item_count - w.finished, pipeline->item_count);
+				 count_left(&w), pipeline->item_count);
 			return EXIT_TIMEOUT;
 		}
 		send_requests(&w);

@@ -18,14 +18,13 @@
 #include "cli/job/files/transfer_meter.h"
 #include "cli/job/files/upload.h"
 #include "cli/job/follow/wait.h"
+#include "cli/job/named_actions.h"
 #include "cli/job/set_warning.h"
 #include "cli/job/submit/limit_flags.h"
 #include "cli/job/sweep/gather.h"
 #include "sched/api/files.h"
 #include "sched/api/job_columns.h"
 #include "sched/api/jobs.h"
-
-#define ACTION_TIMEOUT_MS 10000
 
 /* --- steps, attempts --- */
 
@@ -124,26 +123,10 @@ static int run_fetch(struct command_context *ctx)
 			       directory ? directory : ".");
 }
 
-/* Continues after a failure, and returns the exit code of the first. */
 static int run_delete_results(struct command_context *ctx)
 {
-	int result = EXIT_OK;
-
-	for (uint32_t i = 0; i < ctx->line->argument_count; i++) {
-		struct results_release_request request = {0};
-
-		snprintf(request.prefix, sizeof(request.prefix), "%s", ctx->line->arguments[i]);
-		const int code = client_call(ctx->client, RPC_RESULTS_DELETE, id_none,
-					     ARGUMENTS(results_release_request_encode, &request),
-					     ACTION_TIMEOUT_MS, NULL);
-
-		if (code != EXIT_OK)
-			fail(code, "cannot delete the results of %s: %s", request.prefix,
-			     ctx->client->error);
-		if (result == EXIT_OK)
-			result = code;
-	}
-	return result;
+	return named_actions_delete_results(ctx->client, ctx->line->arguments,
+					    ctx->line->argument_count);
 }
 
 static const struct command_option fetch_options[] = {
@@ -209,30 +192,6 @@ static bool discards_checkpoint(const struct command_line *line)
 		       .optional = true}},                                                         \
 	.options = {selection_options, JOB_FILTER_OPTIONS, history_filter_options, more_options}
 
-/* With `one_of_several`, an error is prefixed with the job that it concerns. */
-static int apply_action(struct command_context *ctx, enum job_action action, const char *job,
-			const char *step, bool one_of_several)
-{
-	struct client *c = ctx->client;
-	const bool cancels = action == JOB_ACTION_CANCEL; /* has a method of its own */
-	struct job_action_request request = {.action = action,
-					     .discards_checkpoint = discards_checkpoint(ctx->line)};
-
-	snprintf(request.prefix, sizeof(request.prefix), "%s", job);
-	snprintf(request.step, sizeof(request.step), "%s", step);
-	const struct bytes arguments = cancels ? ARGUMENTS(job_request_encode, job)
-					       : ARGUMENTS(job_action_request_encode, &request);
-	struct bytes body;
-	const int code = client_call(c, job_action_method(action), id_none, arguments,
-				     ACTION_TIMEOUT_MS, &body);
-
-	if (code == EXIT_OK) {
-		set_warning_print(job, body);
-		return code;
-	}
-	return one_of_several ? fail(code, "%s: %s", job, c->error) : fail(code, "%s", c->error);
-}
-
 static int run_action_by_filter(struct command_context *ctx, enum job_action action)
 {
 	struct pages pages = {.method = RPC_JOBS};
@@ -262,26 +221,20 @@ static int run_action_by_filter(struct command_context *ctx, enum job_action act
 				 ctx->format);
 }
 
-/* Continues after a failure, and returns the exit code of the first. */
 static int run_action(struct command_context *ctx)
 {
 	const struct command_line *line = ctx->line;
-	int result = EXIT_OK;
+	const struct job_action_request request = {.action = (enum job_action)line->command->action,
+						   .discards_checkpoint =
+							   discards_checkpoint(line)};
 
 	if (line->argument_count == 0)
-		return run_action_by_filter(ctx, (enum job_action)line->command->action);
+		return run_action_by_filter(ctx, request.action);
 	for (uint32_t i = 0; i < line->option_count; i++)
 		if (!line->options[i].option->global && line->options[i].option != continue_options)
 			return fail(EXIT_USAGE, "%s cannot be combined with job ids",
 				    line->options[i].option->name);
-	for (uint32_t i = 0; i < line->argument_count; i++) {
-		int code = apply_action(ctx, (enum job_action)line->command->action,
-					line->arguments[i], "", line->argument_count > 1);
-
-		if (result == EXIT_OK)
-			result = code;
-	}
-	return result;
+	return named_actions_apply(ctx->client, &request, line->arguments, line->argument_count);
 }
 
 static int run_retry(struct command_context *ctx)
@@ -296,9 +249,11 @@ static int run_retry(struct command_context *ctx)
 
 static int run_skip(struct command_context *ctx)
 {
-	const char *job = ctx->line->arguments[0], *step = ctx->line->arguments[1];
+	const char *step = ctx->line->arguments[1];
+	struct job_action_request request = {.action = JOB_ACTION_SKIP};
 
-	return apply_action(ctx, JOB_ACTION_SKIP, job, step ? step : "", false);
+	snprintf(request.step, sizeof(request.step), "%s", step ? step : "");
+	return named_actions_apply(ctx->client, &request, ctx->line->arguments, 1);
 }
 
 static int run_requeue(struct command_context *ctx)

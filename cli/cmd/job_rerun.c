@@ -7,6 +7,7 @@
 #include "cli/base/prompt.h"
 #include "cli/base/shell_word.h"
 #include "cli/client/arguments.h"
+#include "cli/client/item_list.h"
 #include "cli/cmd/common.h"
 #include "cli/job/files/file_options.h"
 #include "cli/job/files/job_sources.h"
@@ -54,18 +55,12 @@ struct job_facts {
 	uint64_t ended_us;
 };
 
-/* Leaves the message in the client's `error`. */
-static int read_facts(struct client *c, const char *job, struct job_facts *out)
+static bool decode_facts(struct bytes body, struct job_facts *out)
 {
 	AUTO_TABLE table = {0};
-	struct bytes body;
-	const int code = client_call(c, RPC_JOB, id_none, ARGUMENTS(job_request_encode, job),
-				     REQUEST_TIMEOUT_MS, &body);
 
-	if (code != EXIT_OK)
-		return code;
 	if (table_decode(body, &table) != OK)
-		return client_fail(c, EXIT_ERROR, BAD_RESPONSE_MESSAGE);
+		return false;
 	const struct listing_cell succeeded =
 		column_read(&table, 0, &job_columns[JOB_COLUMN_SUCCEEDED]);
 	const struct bytes state = column_read(&table, 0, &job_columns[JOB_COLUMN_STATE]).text;
@@ -81,7 +76,19 @@ static int read_facts(struct client *c, const char *job, struct job_facts *out)
 		.has_stdin = column_read(&table, 0, &job_columns[JOB_COLUMN_STDIN_BYTES]).number,
 		.has_downloads =
 			column_read(&table, 0, &job_columns[JOB_COLUMN_DOWNLOAD]).text.len};
-	return EXIT_OK;
+	return true;
+}
+
+/* Leaves the message in the client's `error`. */
+static int read_facts(struct client *c, const char *job, struct job_facts *out)
+{
+	struct bytes body;
+	const int code = client_call(c, RPC_JOB, id_none, ARGUMENTS(job_request_encode, job),
+				     REQUEST_TIMEOUT_MS, &body);
+
+	if (code == EXIT_OK && !decode_facts(body, out))
+		return client_fail(c, EXIT_ERROR, BAD_RESPONSE_MESSAGE);
+	return code;
 }
 
 static int read_limit(const struct command_line *line, const char *name, uint64_t *out)
@@ -116,16 +123,44 @@ static int read_limits(const struct command_line *line, struct rerun_limits *out
 	return code;
 }
 
+struct upload_search {
+	const char *const *jobs;
+	struct job_facts
+		found; /* the last job that was read; none is read after one with an upload */
+};
+
+static enum err encode_job(void *context, uint32_t item, struct buffer *arguments)
+{
+	const struct upload_search *search = context;
+
+	return job_request_encode(search->jobs[item], arguments);
+}
+
+static bool handle_job(void *context, uint32_t item, const struct rpc_response *response)
+{
+	struct upload_search *search = context;
+
+	(void)item;
+	if (response->code == EXIT_OK && !search->found.has_upload)
+		(void)decode_facts(response->body, &search->found);
+	return true;
+}
+
 void job_rerun_mention(struct client *c, const char *const *jobs, uint32_t count)
 {
-	struct job_facts job = {0};
+	struct upload_search search = {.jobs = jobs};
+	const struct pipeline requests = {.method = RPC_JOB,
+					  .item_count = count,
+					  .context = &search,
+					  .encode = encode_job,
+					  .handle = handle_job};
 
 	if (count == 0)
 		fail(EXIT_OK, "a retry uses a job's stored files, not the current ones; `witan job "
 			      "rerun ID` uploads those");
-	for (uint32_t i = 0; i < count && !job.has_upload; i++)
-		if (read_facts(c, jobs[i], &job) != EXIT_OK)
-			return;
+	item_list_call(&requests, c);
+	const struct job_facts job = search.found;
+
 	if (job.has_upload &&
 	    !job_sources_have_row_uploads(id_is_none(job.array) ? job.id : job.array))
 		fail(EXIT_OK,

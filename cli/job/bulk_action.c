@@ -90,17 +90,11 @@ static int confirm(const struct selection *selection)
 static enum err encode_request(void *context, uint32_t item, struct buffer *arguments)
 {
 	const struct selection *selection = context;
+	const struct job_action_request action = {
+		.action = selection->action, .discards_checkpoint = selection->discards_checkpoint};
 
-	if (selection->discards_checkpoint) {
-		struct job_action_request action = {.action = selection->action,
-						    .discards_checkpoint = true};
-
-		id_format(selection->jobs[item], action.prefix);
-		return job_action_request_encode(&action, arguments);
-	}
 	if (!selection->change)
-		return job_action_encode(selection->action, id_text(selection->jobs[item]).s,
-					 arguments);
+		return job_action_encode_like(&action, id_text(selection->jobs[item]).s, arguments);
 	struct job_set_request request = *selection->change;
 
 	id_format(selection->jobs[item], request.prefix);
@@ -146,11 +140,10 @@ static int apply_to_listing(struct client *c, struct pages *pages, enum rpc_meth
 		}
 		code = drop_succeeded(c, pages, selection);
 	}
-	/* The job may have failed again by the second try. The other actions change nothing then. */
 	const struct pipeline pipeline = {.method = method,
 					  .item_count = selection->count,
 					  .outage_ms = FAILOVER_WAIT_MS,
-					  .is_idempotent = selection->action != JOB_ACTION_RETRY,
+					  .sends_lists = true,
 					  .context = selection,
 					  .encode = encode_request,
 					  .handle = handle_response};

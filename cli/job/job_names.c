@@ -1,4 +1,4 @@
-/* Finds the names among a command's words, and asks the director for each. */
+/* Finds the names among a command's words, and asks the director for their jobs. */
 #include "cli/job/job_names.h"
 
 #include <stdio.h>
@@ -6,10 +6,17 @@
 #include <string.h>
 
 #include "cli/base/fail.h"
-#include "cli/client/arguments.h"
+#include "cli/client/item_list.h"
 #include "core/base/must.h"
 
-#define REQUEST_TIMEOUT_MS 10000
+struct search {
+	const char ***names;
+	struct job_find_response *found;
+	/* Of the first name that has no job. Until then, `failed_item` is the number of names. */
+	uint32_t failed_item;
+	int code;
+	char error[RPC_ERROR_MAX + 1];
+};
 
 static bool is_name(enum value_kind kind, const char *word)
 {
@@ -49,29 +56,64 @@ static uint32_t list_names(struct command_line *line, const char ***out)
 	return count;
 }
 
-static int find_job(struct client *c, const char *name, struct job_find_response *out)
+static enum err encode_name(void *context, uint32_t item, struct buffer *arguments)
 {
+	const struct search *search = context;
 	struct job_find_request request;
-	struct bytes body;
 
-	if (strlen(name) >= sizeof(request.name))
-		return fail(EXIT_USAGE, "`%.64s...` is too long for the id or name of a job", name);
-	snprintf(request.name, sizeof(request.name), "%s", name);
-	const int code =
-		client_call(c, RPC_JOB_FIND, id_none, ARGUMENTS(job_find_request_encode, &request),
-			    REQUEST_TIMEOUT_MS, &body);
+	snprintf(request.name, sizeof(request.name), "%s", *search->names[item]);
+	return job_find_request_encode(&request, arguments);
+}
 
-	if (code != EXIT_OK && c->error_kind == RPC_ERROR_UNSUPPORTED)
-		return fail(code,
-			    "`%s` is not a job id, and the cluster is too old to find jobs by "
-			    "name; `witan jobs --all` lists the ids",
-			    name);
-	if (code != EXIT_OK)
-		return fail(code, "%s", c->error);
-	if (job_find_response_decode(body, out) != OK || !job_word_is_reference(out->reference))
-		return fail_bad_response();
-	return fail(EXIT_OK, "%s is %.8s%s", name, out->reference,
-		    out->reference + job_word_base_len(out->reference));
+static bool handle_name(void *context, uint32_t item, const struct rpc_response *response)
+{
+	struct search *search = context;
+	struct job_find_response *found = &search->found[item];
+	const bool is_found = response->code == EXIT_OK &&
+			      job_find_response_decode(response->body, found) == OK &&
+			      job_word_is_reference(found->reference);
+
+	if (is_found || item > search->failed_item)
+		return true;
+	search->failed_item = item;
+	search->code = response->code == EXIT_OK ? EXIT_ERROR : response->code;
+	if (response->code == EXIT_OK)
+		snprintf(search->error, sizeof(search->error), BAD_RESPONSE_MESSAGE);
+	else if (response->kind == RPC_ERROR_UNSUPPORTED)
+		snprintf(search->error, sizeof(search->error),
+			 "`%s` is not a job id, and the cluster is too old to find jobs by name; "
+			 "`witan jobs --all` lists the ids",
+			 *search->names[item]);
+	else
+		snprintf(search->error, sizeof(search->error), "%.*s", BYTES_ARG(response->error));
+	return true;
+}
+
+static int find_jobs(const struct client *c, struct search *search, uint32_t count)
+{
+	const struct pipeline requests = {.method = RPC_JOB_FIND,
+					  .item_count = count,
+					  .context = search,
+					  .encode = encode_name,
+					  .handle = handle_name};
+	struct client lookup = *c; /* not connected yet; the command connects in its own way */
+
+	for (uint32_t i = 0; i < count; i++)
+		if (strlen(*search->names[i]) > JOB_WORD_MAX)
+			return fail(EXIT_USAGE,
+				    "`%.64s...` is too long for the id or name of a job",
+				    *search->names[i]);
+	search->failed_item = count;
+	item_list_call(&requests, &lookup);
+	client_close(&lookup);
+	for (uint32_t i = 0; i < search->failed_item; i++) {
+		const char *reference = search->found[i].reference;
+
+		fail(EXIT_OK, "%s is %.8s%s", *search->names[i], reference,
+		     reference + job_word_base_len(reference));
+		*search->names[i] = reference;
+	}
+	return search->code == EXIT_OK ? EXIT_OK : fail(search->code, "%s", search->error);
 }
 
 int job_names_resolve(struct command_line *line, const struct client *c,
@@ -80,16 +122,10 @@ int job_names_resolve(struct command_line *line, const struct client *c,
 	const char ***names =
 		must_calloc(line->argument_count + line->option_count + 1, sizeof(*names));
 	const uint32_t count = list_names(line, names);
-	struct client lookup = *c; /* not connected yet; the command connects in its own way */
-	int code = EXIT_OK;
 
 	*storage = must_calloc(count + 1, sizeof(**storage));
-	for (uint32_t i = 0; i < count && code == EXIT_OK; i++) {
-		code = find_job(&lookup, *names[i], &(*storage)[i]);
-		if (code == EXIT_OK)
-			*names[i] = (*storage)[i].reference;
-	}
-	client_close(&lookup);
+	const int code = find_jobs(c, &(struct search){.names = names, .found = *storage}, count);
+
 	free(names);
 	return code;
 }

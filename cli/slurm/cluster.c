@@ -14,6 +14,7 @@
 #include "cli/base/retry.h"
 #include "cli/base/settings.h"
 #include "cli/client/failover.h"
+#include "cli/client/item_list.h"
 #include "cli/client/known_schedulers.h"
 #include "cli/client/target.h"
 #include "cli/slurm/runtime/protocol.h"
@@ -160,11 +161,24 @@ static struct rpc_response repeat(enum rpc_method method, struct bytes arguments
 
 struct rpc_response slurm_try(enum rpc_method method, struct bytes arguments, int timeout_ms)
 {
-	failover_use_key(slurm_client(), method);
+	if (!slurm_client()->key[0])
+		failover_use_key(slurm_client(), method);
 	const struct rpc_response response = repeat(method, arguments, timeout_ms);
 
 	slurm_client()->key[0] = '\0';
 	return response;
+}
+
+static struct rpc_response try_list(struct client *c, enum rpc_method method,
+				    struct bytes arguments)
+{
+	(void)c;
+	return slurm_try(method, arguments, SLURM_RETRY_MS);
+}
+
+void slurm_try_each(const struct pipeline *requests)
+{
+	item_list_call_with(requests, slurm_client(), try_list);
 }
 
 void slurm_exit_after(const struct rpc_response *response)

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "cli/client/pages.h"
+#include "cli/client/pipeline.h"
 #include "core/proto/column.h"
 #include "sched/api/access.h"
 
@@ -12,6 +13,8 @@
 struct client *slurm_client(void);
 /* Returns the last response, whatever its code. The body and the message are in the pool. */
 struct rpc_response slurm_try(enum rpc_method method, struct bytes arguments, int timeout_ms);
+/* Like slurm_try() with SLURM_RETRY_MS for each item, but in one request (cli/client/item_list.h). */
+void slurm_try_each(const struct pipeline *requests);
 [[noreturn]] void slurm_exit_after(const struct rpc_response *response);
 /* Returns false if the object does not exist. The caller frees the table otherwise. */
 bool slurm_read_table(enum rpc_method method, struct bytes arguments, struct table *out);

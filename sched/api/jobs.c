@@ -54,16 +54,22 @@ enum rpc_method job_action_method(enum job_action action)
 	return action == JOB_ACTION_CANCEL ? RPC_JOB_CANCEL : RPC_JOB_ACTION;
 }
 
-enum err job_action_encode(enum job_action action, const char *job, struct buffer *out)
+enum err job_action_encode_like(const struct job_action_request *action, const char *job,
+				struct buffer *out)
 {
-	struct job_action_request request = {.action = action};
+	struct job_action_request request = *action;
 
-	if (action == JOB_ACTION_CANCEL)
+	if (request.action == JOB_ACTION_CANCEL)
 		return job_request_encode(job, out);
 	if (strlen(job) >= sizeof(request.prefix))
 		return ERR_TOO_BIG;
-	memcpy(request.prefix, job, strlen(job));
+	memcpy(request.prefix, job, strlen(job) + 1);
 	return job_action_request_encode(&request, out);
+}
+
+enum err job_action_encode(enum job_action action, const char *job, struct buffer *out)
+{
+	return job_action_encode_like(&(struct job_action_request){.action = action}, job, out);
 }
 
 uint32_t job_action_default_states(enum job_action action)

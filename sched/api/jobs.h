@@ -90,6 +90,9 @@ MUST_USE enum err job_action_request_decode(struct bytes body, struct job_action
 /* For actions on many jobs. Cancelling has a method of its own. */
 enum rpc_method job_action_method(enum job_action action);
 MUST_USE enum err job_action_encode(enum job_action action, const char *job, struct buffer *out);
+/* The same with the other fields of `action`. */
+MUST_USE enum err job_action_encode_like(const struct job_action_request *action, const char *job,
+					 struct buffer *out);
 /* A bit for each state that the action selects by default. */
 uint32_t job_action_default_states(enum job_action action);
 /* Whether a refusal only says that the job has ended or gone since it was selected. */

@@ -37,6 +37,7 @@
 #include "sched/director/control/queue/retry_waits.h"
 #include "sched/director/control/queue/shortage_waits.h"
 #include "sched/director/control/queue/wait_reason.h"
+#include "sched/director/control/reply_lists.h"
 #include "sched/director/control/results/copy_records.h"
 #include "sched/director/control/results/inputs.h"
 #include "sched/director/control/results/output_moves.h"
@@ -222,6 +223,7 @@ static const struct row {
 	{&lease_history_module, TURN_NEVER, 225},
 	{&read_fence_module, TURN_NEVER, 300},
 	{&wait_reason_module, TURN_NEVER, 310},
+	{&reply_lists_module, TURN_NEVER, NO_RANK},
 	{&line_records_module, TURN_NEVER, NO_RANK},
 	{&job_events_module, TURN_NEVER, NO_RANK},
 	{&reservations_module, TURN_NEVER, NO_RANK},

@@ -13,6 +13,7 @@
 #include "sched/api/job_columns.h"
 #include "sched/api/job_events.h"
 #include "sched/api/limits.h"
+#include "sched/api/request_list.h"
 #include "sched/api/role.h"
 #include "sched/api/services.h"
 #include "sched/api/user_removal.h"
@@ -37,6 +38,20 @@ static void fuzz_calendar_requests(struct bytes body)
 		     calendar_zone_name_is_valid(put.record.zone_name));
 	if (calendar_request_decode(body, &request) == OK)
 		must(service_name_is_valid(request.name));
+}
+
+static void fuzz_request_lists(struct bytes body)
+{
+	static struct request_list list, again;
+	AUTO_BUFFER encoded = BUFFER_INIT(2 * body.len + 16);
+
+	if (request_list_decode(body, &list) == OK) {
+		must(request_is_list(RPC_JOB_CANCEL, body));
+		must_ok(request_list_encode(&list, &encoded));
+		must_ok(request_list_decode(buffer_bytes(&encoded), &again));
+		must(again.count == list.count);
+	}
+	SOMETIMES(request_list_response_decode(body, REQUEST_LIST_MAX, &list) == OK);
 }
 
 /* The result must fit in the size of the input. */
@@ -123,6 +138,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	SOMETIMES(job_token_parse(body, &(struct job_token){0}));
 	fuzz_redaction(body);
 	fuzz_calendar_requests(body);
+	fuzz_request_lists(body);
 	if (size > 0 && size < sizeof(text))
 		memcpy(text, data, size);
 	fuzz_cells(text);

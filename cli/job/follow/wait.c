@@ -127,6 +127,7 @@ static int wait_for_copies(struct client *c, struct awaited_job *jobs, uint32_t 
 	struct awaited_job **pending = must_calloc(count, sizeof(struct awaited_job *));
 	struct pipeline pipeline = {.method = RPC_JOB_WAIT,
 				    .deadline_ms = deadline_ms,
+				    .sends_lists = true,
 				    .context = pending,
 				    .encode = encode_copy_request,
 				    .handle = handle_copy_status};
@@ -193,6 +194,7 @@ int wait_for_jobs(struct client *c, const char *const *jobs, uint32_t count, uin
 		.method = RPC_JOB_WAIT,
 		.item_count = count,
 		.deadline_ms = timeout_ms ? monotonic_ms() + (int64_t)timeout_ms : 0,
+		.sends_lists = true,
 		.context = awaited,
 		.encode = encode_request,
 		.handle = handle_status};

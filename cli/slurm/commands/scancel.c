@@ -8,7 +8,6 @@
 #include <unistd.h>
 
 #include "cli/base/fail.h"
-#include "cli/client/arguments.h"
 #include "cli/slurm/cluster.h"
 #include "cli/slurm/commands.h"
 #include "cli/slurm/commands/foreground.h"
@@ -16,6 +15,7 @@
 #include "cli/slurm/options/query_options.h"
 #include "cli/slurm/runtime/connection.h"
 #include "cli/slurm/runtime/layout.h"
+#include "core/base/grow.h"
 #include "sched/api/jobs.h"
 
 const struct slurm_option scancel_options[] = {
@@ -97,86 +97,190 @@ static int send_signal(const struct slurm_options *options, const struct slurm_j
 	return code != EXIT_OK;
 }
 
-static int cancel(const char *reference, enum job_action action)
-{
-	const struct rpc_response response =
-		slurm_try(job_action_method(action),
-			  ARGUMENTS(job_action_encode, action, reference), SLURM_RETRY_MS);
+struct cancel_target {
+	const char *reference;
+	const struct slurm_job *row; /* which may stand for many targets */
+};
 
-	if (response.code == EXIT_OK || job_action_was_needless(action, &response))
-		return 0;
-	if (action == JOB_ACTION_ABORT && response.kind == RPC_ERROR_CONFLICT) /* it was requeued */
-		return cancel(reference, JOB_ACTION_CANCEL);
-	if (client_is_retryable(response.code))
-		slurm_exit_after(&response);
-	return slurm_fail("cannot cancel job %s: %s", reference + 1, slurm_copy(response.error));
+/* The jobs that get one action, in one request. */
+struct cancel_targets {
+	struct cancel_target *items;
+	uint32_t count, capacity;
+};
+
+/* Elements that have started are aborted. The others are cancelled first, or they would start in
+ * the place of those. */
+struct cancellation {
+	struct cancel_targets cancels, aborts;
+	enum job_action action;              /* that is being sent */
+	const struct slurm_job *refused_row; /* each is reported once */
+	int code;
+};
+
+static void add_target(struct cancel_targets *targets, const char *reference,
+		       const struct slurm_job *row)
+{
+	GROW(targets->items, targets->capacity, targets->count + 1, 64);
+	targets->items[targets->count++] = (struct cancel_target){reference, row};
 }
 
-static int cancel_elements(const struct slurm_job *row)
+static struct cancel_targets *targets_being_sent(struct cancellation *c)
+{
+	return c->action == JOB_ACTION_ABORT ? &c->aborts : &c->cancels;
+}
+
+static enum err encode_action(void *context, uint32_t item, struct buffer *arguments)
+{
+	struct cancellation *c = context;
+
+	return job_action_encode(c->action, targets_being_sent(c)->items[item].reference,
+				 arguments);
+}
+
+static bool handle_action(void *context, uint32_t item, const struct rpc_response *response)
+{
+	struct cancellation *c = context;
+	const struct cancel_target target = targets_being_sent(c)->items[item];
+
+	if (response->code == EXIT_OK || job_action_was_needless(c->action, response))
+		return true;
+	if (c->action == JOB_ACTION_ABORT && response->kind == RPC_ERROR_CONFLICT) {
+		add_target(&c->cancels, target.reference, target.row); /* it was requeued */
+		return true;
+	}
+	if (client_is_retryable(response->code))
+		slurm_exit_after(response);
+	if (target.row != c->refused_row)
+		c->code = slurm_fail("cannot cancel job %s: %s", target.reference + 1,
+				     slurm_copy(response->error));
+	c->refused_row = target.row;
+	return true;
+}
+
+/* Sends the action to its targets, and forgets them. */
+static void send_action(struct cancellation *c, enum job_action action)
+{
+	c->action = action;
+	struct cancel_targets *targets = targets_being_sent(c);
+
+	slurm_try_each(&(struct pipeline){.method = job_action_method(action),
+					  .item_count = targets->count,
+					  .context = c,
+					  .encode = encode_action,
+					  .handle = handle_action});
+	free(targets->items);
+	*targets = (struct cancel_targets){0};
+}
+
+static void add_elements(struct cancellation *c, const struct slurm_job *row)
 {
 	struct job_array indexes = {0};
 	AUTO_BUFFER storage = {0};
-	int code = 0;
 
-	if (!row->is_unstarted)
-		return cancel(slurm_printf("n%u", row->number), JOB_ACTION_ABORT);
+	if (!row->is_unstarted) {
+		add_target(row->state == SLURM_PENDING ? &c->cancels : &c->aborts,
+			   slurm_printf("n%u", row->number), row);
+		return;
+	}
 	if (job_array_parse_list(bytes_str(row->indexes), &storage, &indexes) ||
-	    job_array_count(&indexes) > EARLY_CANCELS_MAX)
-		code = slurm_fail("job %u has too many elements to cancel them one by one",
-				  row->array_number);
-	for (uint32_t i = indexes.first; code == 0 && i <= indexes.last;
-	     i = job_array_next(&indexes, i))
-		code = cancel(slurm_printf("n%u.%u", row->array_number, i), JOB_ACTION_CANCEL);
-	return code;
+	    job_array_count(&indexes) > EARLY_CANCELS_MAX) {
+		c->code = slurm_fail("job %u has too many elements to cancel them one by one",
+				     row->array_number);
+		return;
+	}
+	for (uint32_t i = indexes.first; i <= indexes.last; i = job_array_next(&indexes, i))
+		add_target(&c->cancels, slurm_printf("n%u.%u", row->array_number, i), row);
 }
 
-/* Cancel `count` rows from `rows`, or their array if it has no other active ones. */
-static int cancel_array(struct slurm_job *const *rows, uint32_t count)
+/* The selected rows of one job or array, in ascending order. */
+struct group {
+	struct slurm_job *const *rows;
+	uint32_t count;
+	bool may_be_partial; /* it is an array, and may have other active rows */
+	bool is_folded;      /* one of its rows is */
+};
+
+static struct group group_at(const struct slurm_jobs *jobs, uint32_t first, const struct words *ids)
 {
-	struct slurm_jobs active = {.states = SLURM_ACTIVE_STATES, .unfolds = true};
-	int code = 0;
+	const bool selects_arrays = jobs->states == SLURM_ACTIVE_STATES && !jobs->nodes;
+	const uint32_t array = jobs->items[first]->array_number;
+	struct group group = {.rows = jobs->items + first, .count = 1};
 
-	for (uint32_t i = 0; i < count; i++)
-		active.unfolds = active.unfolds && !rows[i]->is_folded;
-	(void)slurm_jobs_add(&active, slurm_decimal(rows[0]->array_number));
-	bool is_whole = true;
+	if (!array)
+		return group;
+	while (first + group.count < jobs->count && group.rows[group.count]->array_number == array)
+		group.count++;
+	for (uint32_t i = 0; i < group.count; i++)
+		group.is_folded = group.is_folded || group.rows[i]->is_folded;
+	group.may_be_partial =
+		!selects_arrays || (ids->count > 0 && !words_contain(ids, slurm_decimal(array)));
+	return group;
+}
 
-	for (uint32_t i = 0, j = 0; is_whole && i < active.count; i++) {
-		const uint32_t number = active.items[i]->number;
+/* All active rows of the arrays whose groups may be partial, and are folded or not. */
+static struct slurm_jobs read_active_rows(const struct slurm_jobs *jobs, const struct words *ids,
+					  bool is_folded)
+{
+	struct slurm_jobs active = {.states = SLURM_ACTIVE_STATES, .unfolds = !is_folded};
+	struct words arrays = {0};
 
-		j = j < count && rows[j]->number <= number ? j : 0;
-		while (j < count && rows[j]->number < number)
-			j++;
-		is_whole = j < count && rows[j]->number == number;
+	for (uint32_t first = 0; first < jobs->count;) {
+		const struct group group = group_at(jobs, first, ids);
+
+		if (group.may_be_partial && group.is_folded == is_folded)
+			words_add(&arrays, slurm_decimal(group.rows[0]->array_number));
+		first += group.count;
 	}
-	if (is_whole)
-		return cancel(slurm_printf("n%u", rows[0]->array_number), JOB_ACTION_CANCEL);
-	/* The waiting ones come first, or they would start in the place of the others. */
-	for (uint32_t i = count; i-- > 0;)
-		code |= cancel_elements(rows[i]);
-	return code;
+	if (arrays.count > 0) {
+		active.ids = words_join(&arrays, ",");
+		(void)slurm_jobs_read(&active);
+	}
+	return active;
+}
+
+/* Whether the group has all rows of its array that are in `active`. */
+static bool is_whole_array(const struct group *group, const struct slurm_jobs *active)
+{
+	uint32_t row = 0;
+
+	for (uint32_t i = 0; i < active->count; i++) {
+		const struct slurm_job *job = active->items[i];
+
+		if (job->array_number != group->rows[0]->array_number)
+			continue;
+		while (row < group->count && group->rows[row]->number < job->number)
+			row++;
+		if (row == group->count || group->rows[row]->number != job->number)
+			return false;
+	}
+	return true;
 }
 
 static int cancel_all(const struct slurm_jobs *jobs, const struct words *ids)
 {
-	const bool selects_arrays = jobs->states == SLURM_ACTIVE_STATES && !jobs->nodes;
-	int code = 0;
+	const struct slurm_jobs unfolded = read_active_rows(jobs, ids, false);
+	const struct slurm_jobs folded = read_active_rows(jobs, ids, true);
+	struct cancellation c = {0};
 
-	for (uint32_t i = 0, count; i < jobs->count; i += count) {
-		const uint32_t array = jobs->items[i]->array_number;
+	for (uint32_t first = 0; first < jobs->count;) {
+		const struct group group = group_at(jobs, first, ids);
+		const struct slurm_job *job = group.rows[0];
 
-		count = 1;
-		while (array && i + count < jobs->count &&
-		       jobs->items[i + count]->array_number == array)
-			count++;
-		if (array && !(selects_arrays &&
-			       (ids->count == 0 || words_contain(ids, slurm_decimal(array)))))
-			code |= cancel_array(jobs->items + i, count);
-		else
-			code |= cancel(slurm_printf("n%u", array ? array : jobs->items[i]->number),
-				       JOB_ACTION_CANCEL);
+		if (group.may_be_partial &&
+		    !is_whole_array(&group, group.is_folded ? &folded : &unfolded)) {
+			for (uint32_t i = group.count; i-- > 0;)
+				add_elements(&c, group.rows[i]);
+		} else {
+			const uint32_t number = job->array_number ? job->array_number : job->number;
+
+			add_target(&c.cancels, slurm_printf("n%u", number), job);
+		}
+		first += group.count;
 	}
-	return code;
+	send_action(&c, JOB_ACTION_CANCEL);
+	send_action(&c, JOB_ACTION_ABORT);
+	send_action(&c, JOB_ACTION_CANCEL);
+	return c.code;
 }
 
 /* `12_[1-3]` names three elements. */

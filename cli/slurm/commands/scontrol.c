@@ -6,7 +6,6 @@
 #include <strings.h>
 
 #include "cli/base/fail.h"
-#include "cli/client/arguments.h"
 #include "cli/job/set_warning.h"
 #include "cli/slurm/cluster.h"
 #include "cli/slurm/commands.h"
@@ -15,6 +14,7 @@
 #include "cli/slurm/commands/submit.h"
 #include "cli/slurm/listings/jobs.h"
 #include "cli/slurm/options/query_options.h"
+#include "core/base/grow.h"
 #include "sched/api/jobs.h"
 
 const struct slurm_option scontrol_options[] = {
@@ -23,35 +23,80 @@ const struct slurm_option scontrol_options[] = {
 	{0},
 };
 
-static int send_change(const char *verb, const char *id, enum rpc_method method,
-		       struct bytes arguments)
-{
-	const struct rpc_response response = slurm_try(method, arguments, SLURM_RETRY_MS);
+struct change {
+	const char *id;             /* for messages */
+	struct job_set_request set; /* its `prefix` is the job, whatever the verb */
+};
 
-	if (response.code != EXIT_OK)
-		return slurm_fail("cannot %s job %s: %s", verb, id, slurm_copy(response.error));
-	set_warning_print(id, response.body);
-	return 0;
+/* What a command does to all its jobs, in one request. */
+struct changes {
+	const char *verb;
+	enum rpc_method method;
+	struct change *items;
+	uint32_t count, capacity;
+	int code;
+};
+
+static struct change *add_change(struct changes *changes, const char *id, const char *reference)
+{
+	GROW(changes->items, changes->capacity, changes->count + 1, 64);
+	struct change *change = &changes->items[changes->count++];
+
+	*change = (struct change){.id = id};
+	snprintf(change->set.prefix, sizeof(change->set.prefix), "%s", reference);
+	return change;
+}
+
+static void add_action(struct changes *changes, const char *id)
+{
+	(void)add_change(changes, id, slurm_job_reference(id));
 }
 
 /* A job that starts just before a hold still runs, because a stop waits for the step's end. */
-static int act_on(const char *verb, const char *id)
+static enum err encode_change(void *context, uint32_t item, struct buffer *arguments)
 {
-	const enum job_action action = strcmp(verb, "hold") ? JOB_ACTION_RESUME : JOB_ACTION_STOP;
-	const char *job = slurm_job_reference(id);
+	const struct changes *changes = context;
+	const struct job_set_request *set = &changes->items[item].set;
 
-	if (strcmp(verb, "requeue") != 0)
-		return send_change(verb, id, RPC_JOB_ACTION,
-				   ARGUMENTS(job_action_encode, action, job));
-	signal(SIGTERM, SIG_IGN); /* a job that requeues itself must see this succeed */
-	return send_change(verb, id, RPC_JOB_REQUEUE, ARGUMENTS(job_request_encode, job));
+	if (changes->method == RPC_JOB_SET)
+		return job_set_request_encode(set, arguments);
+	if (changes->method == RPC_JOB_REQUEUE)
+		return job_request_encode(set->prefix, arguments);
+	return job_action_encode(strcmp(changes->verb, "hold") ? JOB_ACTION_RESUME
+							       : JOB_ACTION_STOP,
+				 set->prefix, arguments);
 }
 
-static int set_time_limit(const struct slurm_job *job, const char *text)
+static bool handle_change(void *context, uint32_t item, const struct rpc_response *response)
+{
+	struct changes *changes = context;
+	const char *id = changes->items[item].id;
+
+	if (response->code == EXIT_OK)
+		set_warning_print(id, response->body);
+	else
+		changes->code = slurm_fail("cannot %s job %s: %s", changes->verb, id,
+					   slurm_copy(response->error));
+	return true;
+}
+
+static int send_changes(struct changes *changes)
+{
+	if (changes->method == RPC_JOB_REQUEUE)
+		signal(SIGTERM, SIG_IGN); /* a job that requeues itself must see this succeed */
+	slurm_try_each(&(struct pipeline){.method = changes->method,
+					  .item_count = changes->count,
+					  .context = changes,
+					  .encode = encode_change,
+					  .handle = handle_change});
+	free(changes->items);
+	return changes->code;
+}
+
+static int add_time_limit(struct changes *changes, const struct slurm_job *job, const char *text)
 {
 	const char *id = slurm_job_id(job);
 	const bool is_relative = text[0] == '+' || text[0] == '-';
-	struct job_set_request request = {0};
 	uint32_t minutes;
 
 	if (!slurm_parse_time_limit(text + is_relative, &minutes) || minutes == 0)
@@ -62,13 +107,14 @@ static int set_time_limit(const struct slurm_job *job, const char *text)
 		return slurm_fail("job %s has no time limit that can change by %s", id, text);
 	if (text[0] == '-' && change_s >= base_s)
 		return slurm_fail("TimeLimit=%s would leave job %s no time", text, id);
-	request.timeout_ms = (text[0] == '-' ? base_s - change_s : base_s + change_s) * 1000;
-	snprintf(request.prefix, sizeof(request.prefix), "n%u", job->number);
-	return send_change("update", id, RPC_JOB_SET, ARGUMENTS(job_set_request_encode, &request));
+	struct change *change = add_change(changes, id, slurm_printf("n%u", job->number));
+
+	change->set.timeout_ms = (text[0] == '-' ? base_s - change_s : base_s + change_s) * 1000;
+	return 0;
 }
 
 /* The director would accept a waiting job, and do nothing. */
-static int requeue(const char *id)
+static int add_requeue(struct changes *changes, const char *id)
 {
 	struct slurm_jobs jobs = {0};
 
@@ -76,7 +122,8 @@ static int requeue(const char *id)
 		return slurm_fail("Invalid job id specified: %s", id);
 	if (jobs.count == 1 && jobs.items[0]->state == SLURM_PENDING)
 		return slurm_fail("cannot requeue job %s: it is pending", id);
-	return act_on("requeue", id);
+	add_action(changes, id);
+	return 0;
 }
 
 static int refuse_to_hold_started(const struct slurm_jobs *jobs)
@@ -92,27 +139,28 @@ static int refuse_to_hold_started(const struct slurm_jobs *jobs)
 	return code;
 }
 
-static int change_job(const char *verb, const char *id, const char *limit)
+static int add_job(struct changes *changes, const char *id, const char *limit)
 {
+	const char *verb = changes->verb;
 	struct slurm_jobs jobs = {.states = SLURM_ACTIVE_STATES};
 	int code = 0;
 
 	if (!strcmp(verb, "requeue"))
-		return requeue(id);
+		return add_requeue(changes, id);
 	if (!slurm_jobs_add(&jobs, id))
 		return slurm_fail("Invalid job id specified: %s", id);
 	const bool has_unstarted = jobs.count > 0 && jobs.items[jobs.count - 1]->is_unstarted;
 
 	if (!strcmp(verb, "release") && jobs.last_array && !has_unstarted)
-		code = act_on(verb, id); /* no row stands for the array, which may still be held */
+		add_action(changes, id); /* no row stands for the array, which may still be held */
 	else if (jobs.count == 0)
 		return slurm_fail("job %s is neither pending nor running", id);
 	/* The last row has the unstarted elements, which must change before more of them start. */
 	for (uint32_t row = jobs.count; row-- > 0;)
 		if (limit)
-			code |= set_time_limit(jobs.items[row], limit);
+			code |= add_time_limit(changes, jobs.items[row], limit);
 		else if (jobs.items[row]->state == SLURM_PENDING)
-			code |= act_on(verb, slurm_decimal(jobs.items[row]->number));
+			add_action(changes, slurm_decimal(jobs.items[row]->number));
 	/* The hold of an array's unstarted elements also applies to those that are requeued. */
 	if (!strcmp(verb, "hold") && !has_unstarted)
 		code |= refuse_to_hold_started(&jobs);
@@ -123,11 +171,19 @@ static int change_job(const char *verb, const char *id, const char *limit)
 static int change_jobs(const char *verb, const char *list, const char *limit)
 {
 	const struct words ids = words_split(list, ",");
+	struct changes changes = {.verb = verb, .method = limit ? RPC_JOB_SET : RPC_JOB_ACTION};
 	int code = ids.count > 0 ? 0 : slurm_fail("%s needs a job id", verb);
 
-	for (uint32_t i = 0; i < ids.count; i++)
-		code |= change_job(verb, ids.items[i], limit);
-	return code;
+	if (!strcmp(verb, "requeue"))
+		changes.method = RPC_JOB_REQUEUE;
+	for (uint32_t i = 0; i < ids.count; i++) {
+		if (!slurm_job_reference(ids.items[i])) {
+			code = slurm_fail("Invalid job id %s", ids.items[i]);
+			break;
+		}
+		code |= add_job(&changes, ids.items[i], limit);
+	}
+	return code | send_changes(&changes);
 }
 
 static int update(const struct words *settings)

@@ -84,6 +84,7 @@ struct director {
 	struct output_moves_state *output_moves;
 	struct read_fence_state *read_fence;
 	struct reboots_state *reboots;
+	struct reply_lists *reply_lists;
 	struct reports_state *reports;
 	struct reservations_state *reservations;
 	struct result_copies_state *result_copies;
@@ -122,6 +123,7 @@ struct director {
 	/* Counters only; director_stats() computes the gauges. */
 	struct director_stats stats;
 	struct job_stats job_stats;
+	uint64_t searched_count; /* jobs and elements that were examined to find a name or an id */
 };
 
 /* Encode a message that is known to fit, and yield its bytes. They borrow the scratch buffer. */

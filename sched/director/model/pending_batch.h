@@ -28,6 +28,9 @@ struct reply_target {
 	uint64_t request_id;
 	struct principal caller;
 	struct change_key key;
+	/* Set for an item of a list (sched/director/control/reply_lists.h). Then `peer.link` stands for
+	 * the list, and `request_id` is the item's position. */
+	struct reply_lists *lists;
 };
 
 enum commit_action_kind {

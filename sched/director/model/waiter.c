@@ -90,10 +90,15 @@ void waiters_fini(struct waiters *w)
 	request_table_fini(&w->table);
 }
 
+struct waiter *waiters_take_link(struct waiters *w, uint64_t link)
+{
+	return take(w, request_table_find_link(&w->table, link));
+}
+
 void waiters_remove_link(struct waiters *w, uint64_t link)
 {
 	struct waiter *waiter;
 
-	while ((waiter = request_table_find_link(&w->table, link)))
-		free(take(w, waiter));
+	while ((waiter = waiters_take_link(w, link)))
+		free(waiter);
 }

@@ -33,6 +33,7 @@ bool waiters_has(const struct waiters *w, struct id job);
  * the job's current cursor. */
 struct waiter *waiters_take_changed(struct waiters *w, struct id job, uint64_t cursor);
 struct waiter *waiters_take_expired(struct waiters *w, uint64_t now_us);
+struct waiter *waiters_take_link(struct waiters *w, uint64_t link);
 struct waiter *waiters_take_any(struct waiters *w);
 /* Make the waiters that waiters_take_changed would return expire soon, one batch at a time. */
 void waiters_expire_changed(struct waiters *w, struct id job, uint64_t cursor, uint64_t now_us);

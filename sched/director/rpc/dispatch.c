@@ -4,16 +4,22 @@
 #include <stdio.h>
 
 #include "core/proto/rpc.h"
+#include "sched/api/request_list.h"
 #include "sched/auth/owner.h"
 #include "sched/auth/token_check.h"
 #include "sched/director/control/access/access_records.h"
 #include "sched/director/control/access/accounts.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/reply.h"
+#include "sched/director/control/reply_lists.h"
 #include "sched/director/control/role/failover.h"
 #include "sched/director/control/role/schema_upgrade.h"
+#include "sched/director/control/txn.h"
 #include "sched/director/rpc/handlers.h"
 #include "sched/director/rpc/repetitions.h"
+
+/* Bounds the time that a list spends on finding jobs, to some tens of milliseconds. */
+#define LIST_SEARCH_MAX 4000000u
 
 static rpc_handler *const handlers[] = {
 	[RPC_SUBMIT] = rpc_handle_submit,
@@ -148,6 +154,61 @@ static void refuse_below_level(struct director *d, const struct rpc_method_info 
 	reply_conflict(d, reply, reason);
 }
 
+static void dispatch_item(struct director *d, const struct rpc_request *request,
+			  struct reply_target reply)
+{
+	if (request->key[0] && repetitions_answer(d, request, &reply))
+		return;
+	if (request->has_token && access_records_are_staged(d) &&
+	    is_being_revoked(d, request, &reply.caller)) {
+		reply_refuse(d, &reply, EXIT_NO_DIRECTOR,
+			     "the token's revocation is being committed; try again");
+		return;
+	}
+	const struct rpc_method_info *method = rpc_method_info(request->method);
+
+	if (method->role == ACCESS_OPERATOR)
+		accounts_register_caller(d, &reply.caller);
+	schema_upgrade_note_misses(d, schema_upgrade_is_under_way(d) && failover_may_commit(d));
+	if (!schema_upgrade_reached(d, method->level))
+		refuse_below_level(d, method, &reply);
+	else if (request->method < sizeof(handlers) / sizeof(*handlers) &&
+		 handlers[request->method])
+		handlers[request->method](d, request, &reply);
+	else
+		reply_refuse_as(
+			d, &reply, EXIT_USAGE, RPC_ERROR_UNSUPPORTED,
+			"the director does not support this request; it may run an older version");
+	schema_upgrade_note_misses(d, false);
+}
+
+/* The client sends those items again that this leaves out. */
+static void dispatch_list(struct director *d, const struct rpc_request *request,
+			  const struct reply_target *reply)
+{
+	const uint64_t search_limit = d->searched_count + LIST_SEARCH_MAX;
+	struct rpc_request item = *request;
+	struct reply_target list_reply;
+	struct request_list list;
+
+	if (!DECODE_OR_REFUSE(d, request, reply, request_list_decode, &list) ||
+	    !reply_lists_begin(d, reply, list.count, &list_reply))
+		return;
+	for (uint32_t i = 0; i < list.count; i++) {
+		const size_t unsent_bytes = d->batches.unsent_bytes;
+
+		item.arguments = list.items[i];
+		dispatch_item(d, &item, reply_lists_add_item(&list_reply));
+		const bool has_filled_batches =
+			d->batches.unsent_bytes > unsent_bytes && !txn_has_capacity(d);
+
+		if (has_filled_batches || d->searched_count >= search_limit ||
+		    reply_lists_is_full(&list_reply))
+			break;
+	}
+	reply_lists_end(d, &list_reply);
+}
+
 void rpc_dispatch_request(struct director *d, const struct event *event)
 {
 	struct reply_target reply = {.peer = event->frame.peer,
@@ -166,26 +227,8 @@ void rpc_dispatch_request(struct director *d, const struct event *event)
 	}
 	if (!identify_caller(d, &request, &reply))
 		return;
-	if (request.key[0] && repetitions_answer(d, &request, &reply))
-		return;
-	if (request.has_token && access_records_are_staged(d) &&
-	    is_being_revoked(d, &request, &reply.caller)) {
-		reply_refuse(d, &reply, EXIT_NO_DIRECTOR,
-			     "the token's revocation is being committed; try again");
-		return;
-	}
-	const struct rpc_method_info *method = rpc_method_info(request.method);
-
-	if (method->role == ACCESS_OPERATOR)
-		accounts_register_caller(d, &reply.caller);
-	schema_upgrade_note_misses(d, schema_upgrade_is_under_way(d) && failover_may_commit(d));
-	if (!schema_upgrade_reached(d, method->level))
-		refuse_below_level(d, method, &reply);
-	else if (request.method < sizeof(handlers) / sizeof(*handlers) && handlers[request.method])
-		handlers[request.method](d, &request, &reply);
+	if (request_is_list(request.method, request.arguments))
+		dispatch_list(d, &request, &reply);
 	else
-		reply_refuse_as(
-			d, &reply, EXIT_USAGE, RPC_ERROR_UNSUPPORTED,
-			"the director does not support this request; it may run an older version");
-	schema_upgrade_note_misses(d, false);
+		dispatch_item(d, &request, reply);
 }

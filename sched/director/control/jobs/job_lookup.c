@@ -9,13 +9,14 @@
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/job_names.h"
 #include "sched/director/control/jobs/job_numbers.h"
+#include "sched/director/control/jobs/retention.h"
 #include "sched/director/control/txn.h"
 #include "sched/job/job_reference.h"
 #include "sched/job/records/job_number.h"
 #include "sched/job/records/state_key.h"
 
 #define ERROR_INVALID_REFERENCE "not a valid job id or id prefix; " ADVICE_NO_JOB_NAMES
-#define ERROR_NO_JOB            "no job %.36s; `witan jobs --all` lists the ids"
+#define ADVICE_LIST_JOBS        "`witan jobs --all` lists the ids"
 /* Ids that are computed to resolve a short one, which takes a few milliseconds. */
 #define DERIVED_SEARCH_MAX 100000u
 
@@ -160,8 +161,8 @@ static struct job_entry *find_by_index(struct director *d, const struct array_st
 }
 
 /* An element without a record. Part of an id does not reveal its index, so that takes a search. */
-static const struct array_state *match_derived(const struct director *d,
-					       const struct id_prefix *prefix, uint32_t *index)
+static const struct array_state *match_derived(struct director *d, const struct id_prefix *prefix,
+					       uint32_t *index)
 {
 	uint32_t left = matches_elements(prefix) ? DERIVED_SEARCH_MAX : 0;
 
@@ -176,12 +177,43 @@ static const struct array_state *match_derived(const struct director *d,
 		for (uint32_t tried = 0;
 		     *index <= array->range.last && tried < HISTORY_MAX && left > 0;
 		     tried++, left--) {
+			d->searched_count++;
 			if (id_has_prefix(job_array_element_id(array->job, *index), prefix))
 				return array;
 			*index = job_array_next(&array->range, *index);
 		}
 	}
 	return NULL;
+}
+
+/* A restore also skips numbers, so a used one proves an eviction only if there have been some. */
+static void refuse_missing(struct director *d, const char *text, bool has_used_number,
+			   const struct reply_target *reply)
+{
+	if (retention_history_start_us(d) == 0)
+		reply_not_found(d, reply, "no job %.36s; " ADVICE_LIST_JOBS, text);
+	else if (has_used_number)
+		reply_not_found(d, reply,
+				"no job %.36s: it has left the job history, so its result is "
+				"unknown; a larger history_jobs or history_keep_s keeps more",
+				text);
+	else
+		reply_not_found(d, reply,
+				"no job %.36s, or it has left the job history; " ADVICE_LIST_JOBS,
+				text);
+}
+
+/* Whether the id starts with a number that was used, and that no job has now. An element's id has none. */
+static bool id_has_vacant_number(const struct director *d, const struct id_prefix *prefix)
+{
+	struct job_numbering numbering;
+
+	if (prefix->digits < JOB_NUMBER_DIGITS || !job_numbering_read(d->map, &numbering))
+		return false;
+	const uint32_t number = job_number_from_id(numbering.salt, prefix->lowest);
+	const struct numbered_job found = match_number(d, number);
+
+	return job_numbers_is_used(d, number) && !found.entry && !found.array;
 }
 
 static struct job_entry *find_by_number(struct director *d, const char *text, uint32_t number,
@@ -192,7 +224,7 @@ static struct job_entry *find_by_number(struct director *d, const char *text, ui
 	if (found.array)
 		return find_by_index(d, found.array, found.index, unstarted, reply);
 	if (!found.entry)
-		reply_not_found(d, reply, ERROR_NO_JOB, text);
+		refuse_missing(d, text, job_numbers_is_used(d, number), reply);
 	return found.entry;
 }
 
@@ -202,11 +234,14 @@ static void refuse_unknown_prefix(struct director *d, const char *text,
 {
 	const struct owner owner = owner_of_caller(d->map, &reply->caller);
 	struct job_matches named = {0};
+	struct id_prefix prefix;
 
 	if (strlen(text) < ID_TEXT_LEN) /* programs ask for full ids, and often */
 		named = job_names_find(d, &owner, text);
 	if (named.count == 0)
-		reply_not_found(d, reply, ERROR_NO_JOB, text);
+		refuse_missing(d, text,
+			       id_prefix_parse(text, &prefix) && id_has_vacant_number(d, &prefix),
+			       reply);
 	else
 		reply_not_found(d, reply,
 				"no job's id starts with %.36s, and a word of hex digits is never "

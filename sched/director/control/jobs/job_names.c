@@ -134,8 +134,7 @@ static void add_named(const struct search *search, const struct job_entry *last,
 	}
 }
 
-struct job_matches job_names_find(const struct director *d, const struct owner *owner,
-				  const char *name)
+struct job_matches job_names_find(struct director *d, const struct owner *owner, const char *name)
 {
 	struct search search = {.d = d, .owner = owner, .name_hash = job_name_hash(name)};
 	struct job_matches matches = {0};
@@ -144,6 +143,7 @@ struct job_matches job_names_find(const struct director *d, const struct owner *
 
 	if (!name[0]) /* it would match every job without a name */
 		return matches;
+	d->searched_count += d->jobs.order.count;
 	(void)job_numbering_read(d->map, &search.numbering);
 	if (strcmp(name, JOB_NAME_LAST) == 0)
 		last = find_newest(&search, &job);

@@ -38,5 +38,4 @@ struct job_matches {
 /* Reads the records whose name has the same 7-bit hash, and for `last` those newer than the caller's
  * newest, except other owners' active jobs. At worst that is the whole history, as for a filtered listing.
  * An ended job's `owner_hash` cannot exclude it, because that stays when its login is linked to an account. */
-struct job_matches job_names_find(const struct director *d, const struct owner *owner,
-				  const char *name);
+struct job_matches job_names_find(struct director *d, const struct owner *owner, const char *name);

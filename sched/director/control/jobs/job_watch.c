@@ -14,6 +14,7 @@
 #include "sched/director/control/context.h"
 #include "sched/director/control/queue/wait_reason.h"
 #include "sched/director/control/reply.h"
+#include "sched/director/control/reply_lists.h"
 #include "sched/director/control/results/replication.h"
 #include "sched/director/control/role/failover.h"
 #include "sched/director/model/waiter.h"
@@ -24,6 +25,8 @@
 /* Nor do the commits of copies. For an array, each look reads the records of all its elements. */
 #define COPY_POLL_MS       50u
 #define ARRAY_COPY_POLL_MS 1000u
+/* The first items of a list may wait like single requests. The others leave half of the room to those. */
+#define LIST_ITEMS_FAVOURED 64u
 
 struct job_watch_state {
 	struct waiters waiters;
@@ -185,6 +188,12 @@ static uint64_t longest_wait_ms(const struct director *d, const struct job_view 
 	return elements_awaits_array(d, view->entry) ? WAITING_ELEMENT_POLL_MS : LONG_POLL_MAX_MS;
 }
 
+static bool would_crowd_out_others(const struct director *d, const struct reply_target *reply)
+{
+	return reply->lists && reply->request_id >= LIST_ITEMS_FAVOURED &&
+	       d->job_watch->waiters.table.count >= WAITERS_MAX / 2;
+}
+
 void job_watch_add(struct director *d, struct id job, const struct job_wait_request *args,
 		   const struct reply_target *reply)
 {
@@ -207,7 +216,8 @@ void job_watch_add(struct director *d, struct id job, const struct job_wait_requ
 				job_name_text(&view.job).s);
 	else if (wait_ms == 0 || job_cursor_changed(cursor, waiter.cursor))
 		send_status(d, &view, &waiter);
-	else if (waiters_add(&d->job_watch->waiters, &waiter) != OK)
+	else if (would_crowd_out_others(d, reply) ||
+		 waiters_add(&d->job_watch->waiters, &waiter) != OK)
 		refuse_at_limit(d, reply);
 }
 
@@ -234,25 +244,35 @@ void job_watch_notify(struct director *d, const struct job_entry *entry)
 	waiters_expire_changed(&d->job_watch->waiters, entry->id, cursor, d->now_us);
 }
 
-/* Send the current status to waiters that have timed out. */
+/* Sends the current status, and frees the waiter. */
+static void end_wait(struct director *d, struct waiter *waiter)
+{
+	AUTO_JOB_VIEW view = {0};
+
+	if (read_visible_job(d, waiter->job, &view))
+		send_status(d, &view, waiter);
+	else
+		reply_job_gone(d, &waiter->reply);
+	free(waiter);
+}
+
+/* Ends the waits that have timed out, and those that hold up the answers in their list. */
 static void job_watch_turn(struct director *d)
 {
+	struct waiters *waiters = &d->job_watch->waiters;
 	struct waiter *waiter;
+	uint64_t link;
 
-	while ((waiter = waiters_take_expired(&d->job_watch->waiters, d->now_us))) {
-		AUTO_JOB_VIEW view = {0};
-
-		if (read_visible_job(d, waiter->job, &view))
-			send_status(d, &view, waiter);
-		else
-			reply_job_gone(d, &waiter->reply);
-		free(waiter);
-	}
+	while ((waiter = waiters_take_expired(waiters, d->now_us)))
+		end_wait(d, waiter);
+	while ((link = reply_lists_take_due(d)) != 0)
+		while ((waiter = waiters_take_link(waiters, link)))
+			end_wait(d, waiter);
 }
 
 static uint64_t job_watch_deadline_us(const struct director *d)
 {
-	return d->job_watch->waiters.next_deadline_us;
+	return min_u64(d->job_watch->waiters.next_deadline_us, reply_lists_deadline_us(d));
 }
 
 void job_watch_link_down(struct director *d, uint64_t link)

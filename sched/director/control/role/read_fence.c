@@ -5,8 +5,8 @@
 
 #include "core/base/grow.h"
 #include "core/base/must.h"
-#include "core/machine/respond.h"
 #include "sched/director/control/context.h"
+#include "sched/director/control/reply.h"
 
 struct deferred_refusal {
 	struct reply_target reply;
@@ -61,13 +61,12 @@ void read_fence_refuse(struct director *d, const struct reply_target *reply, uin
 static void finish_refusal(struct director *d, const struct deferred_refusal *refusal,
 			   bool is_confirmed)
 {
-	const struct reply_target *to = &refusal->reply;
 	const struct rpc_response response = {
 		.code = is_confirmed ? refusal->code : EXIT_NO_DIRECTOR,
 		.kind = is_confirmed ? refusal->kind : RPC_ERROR_OTHER,
 		.error = bytes_str(is_confirmed ? refusal->reason : ERROR_NO_DIRECTOR)};
 
-	outbox_respond(d->outbox, &to->peer, to->purpose, to->request_id, response);
+	reply_respond(&refusal->reply, response, d->outbox);
 	free(refusal->reason);
 }
 

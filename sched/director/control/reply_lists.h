@@ -1,0 +1,31 @@
+/* Collects the responses to the items of a list (sched/api/request_list.h) into one.
+ *
+ * Each item has a reply_target of its own, so handlers need not know of lists. The list is answered
+ * once all its items are. */
+#pragma once
+
+#include "core/proto/rpc.h"
+#include "sched/director/control/module.h"
+#include "sched/director/model/pending_batch.h"
+
+struct director;
+
+extern const struct director_module reply_lists_module;
+
+/* Starts a list of `size` items that is to be answered at `reply`. Returns false after refusing it.
+ * Otherwise `list` is the argument of the next three functions. */
+bool reply_lists_begin(struct director *d, const struct reply_target *reply, uint32_t size,
+		       struct reply_target *list);
+/* Where to respond to the next item. */
+struct reply_target reply_lists_add_item(const struct reply_target *list);
+/* Whether the response has no room for further answers. */
+bool reply_lists_is_full(const struct reply_target *list);
+/* Call after the last item has been added. */
+void reply_lists_end(struct director *d, const struct reply_target *list);
+
+void reply_lists_answer(const struct reply_target *item, const struct rpc_response *response);
+
+/* A list of long polls should not keep an answer from its client for long. Returns the `peer.link` of
+ * the items of such a list, whose polls should end now, or 0 if there is none. */
+uint64_t reply_lists_take_due(struct director *d);
+uint64_t reply_lists_deadline_us(const struct director *d);
