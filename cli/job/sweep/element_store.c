@@ -269,6 +269,8 @@ static int copy_element(struct element_store *store, struct element_copy *copy)
 	if (code != EXIT_OK)
 		return code;
 	code = results_directory_add(store->directory, entry->name, &replaced);
+	const bool is_added = code == EXIT_OK;
+
 	store->directory->metrics_size -= entry->metrics.len;
 	entry->metrics = entry->tree_files = BYTES("");
 	entry->has_metrics = false;
@@ -281,8 +283,11 @@ static int copy_element(struct element_store *store, struct element_copy *copy)
 		code = store_output(store, copy, &output_gap);
 	if (gap == GAP_NONE || output_gap == GAP_UNREACHABLE)
 		gap = output_gap;
-	if (code != EXIT_OK || gap != GAP_NONE || !copy->download.has_succeeded)
-		backup_names_add(store->directory, entry->name, entry);
+	const bool is_partial = code != EXIT_OK || gap != GAP_NONE || !copy->download.has_succeeded;
+
+	if (is_added && is_partial &&
+	    backup_names_add(store->directory, entry->name, entry) != EXIT_OK && code == EXIT_OK)
+		code = EXIT_ERROR;
 	if (code == EXIT_OK)
 		results_directory_finish(store->directory, entry->name);
 	else if (code != EXIT_INTERRUPTED)

@@ -468,10 +468,12 @@ static int move_to_replaced(struct results_directory *d, const char *name, uint3
 	do
 		snprintf(kept, sizeof(kept), "%s.%u", name, ++*number);
 	while (name_exists_at(replaced, kept));
-	if (renameat(d->fd, name, replaced, kept) != 0)
-		return fail_on(d, "move", name);
-	backup_names_add(d, results_path(REPLACED_DIRECTORY, kept).s, NULL);
-	return EXIT_OK;
+	/* This comes first, so that wherever the command stops, nothing there has a result's name. */
+	const int code = backup_names_add(d, name, NULL);
+
+	if (code != EXIT_OK)
+		return code;
+	return renameat(d->fd, name, replaced, kept) == 0 ? EXIT_OK : fail_on(d, "move", name);
 }
 
 int results_directory_set_aside(struct results_directory *d, const char *name, uint32_t *number)
