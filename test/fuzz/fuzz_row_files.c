@@ -55,8 +55,9 @@ static void read_line(struct bytes line)
 /* What the tables copy as it is must be JSON. Jansson refuses a number that no double holds. */
 static void read_metrics(struct bytes text)
 {
-	struct metrics_source sources[] = {{"a", BUFFER_INIT(SIZE_MAX), BUFFER_INIT(SIZE_MAX)},
-					   {"b", BUFFER_INIT(SIZE_MAX), BUFFER_INIT(SIZE_MAX)}};
+	struct metrics_source sources[] = {
+		{"a", BUFFER_INIT(SIZE_MAX), BUFFER_INIT(SIZE_MAX), BUFFER_INIT(SIZE_MAX)},
+		{"b", BUFFER_INIT(SIZE_MAX), BUFFER_INIT(SIZE_MAX), BUFFER_INIT(SIZE_MAX)}};
 	AUTO_BUFFER merged = BUFFER_INIT(SIZE_MAX);
 	struct metric metric;
 	json_error_t error;
@@ -67,10 +68,12 @@ static void read_metrics(struct bytes text)
 		.row = {.names = {BYTES("a")}, .values = {BYTES(".")}, .count = 1}};
 	const struct bytes path = bytes_split(bytes_before(text, '\0'), '\n', &downloads.patterns);
 
-	metric_label_of_file(&downloads, path, &sources[0].label);
+	metric_label_of_file(&downloads, path, &sources[0].label, &sources[0].generic_label);
 	(void)metrics_merge(sources, 2, &merged);
 	buffer_fini(&sources[0].label);
-	for (struct bytes rest = buffer_bytes(&merged); metrics_next(&rest, &metric);) {
+	buffer_fini(&sources[0].generic_label);
+	for (struct metric_list list = {.rest = buffer_bytes(&merged)};
+	     metrics_next(&list, &metric);) {
 		if (metric.kind == METRIC_TEXT)
 			continue;
 		json_auto_t *value = json_loadb((const char *)metric.text.data, metric.text.len,

@@ -4,73 +4,85 @@
 #include <stdlib.h>
 
 #include "cli/format/csv.h"
+#include "cli/job/sweep/metric_label.h"
 #include "core/base/bytes_ops.h"
+#include "core/base/grow.h"
 #include "core/base/json_escape.h"
+#include "core/base/minmax.h"
 #include "core/base/must.h"
 
 #define CLASH_PREFIX "metric_"
-/* Each line of results.jsonl names every column, also one that only another row has. */
-#define NAMES_SIZE_MAX (256u << 20)
+/* A spreadsheet has 16,384 columns. Each line has a comma for every one, also if it is empty. */
+#define CSV_METRICS_MAX 16000u
+#define CSV_CELLS_MAX   (256u << 20)
+/* Up to these, each line of results.jsonl names every column, as readers such as --each-row expect. */
+#define FULL_LINE_METRICS_MAX 500u
+#define FULL_LINES_SIZE_MAX   (256u << 20)
 
-static uint32_t position_of(const struct metric_columns *columns, struct bytes name)
+/* --- Names --- */
+
+struct column_identity {
+	struct bytes label, key;
+	bool is_of_file;
+	struct id hash;
+};
+
+static struct column_identity identify(const struct metric_columns *columns,
+				       struct metric_file file, struct bytes name)
 {
-	return id_map_find(&columns->positions, results_values_hash(&name, 1));
-}
+	struct column_identity column = {.key = name, .is_of_file = file.label.len > 0};
 
-static struct bytes metrics_of(const struct results_entry *entry)
-{
-	return entry->has_succeeded ? entry->metrics : BYTES("");
-}
-
-/* `room` is what is left of one line's share. */
-static void add_column(struct metric_columns *columns, struct bytes name, size_t *room)
-{
-	const size_t size = name.len + strlen(",\"\":null");
-
-	if (position_of(columns, name) != ID_MAP_NONE)
-		return;
-	if (size > *room ||
-	    id_map_add(&columns->positions, results_values_hash(&name, 1), columns->count) != OK) {
-		columns->has_overflow = true;
-		return;
+	if (column.is_of_file) {
+		(void)bytes_strip_prefix(&column.key, file.label);
+		(void)bytes_strip_prefix(&column.key, BYTES(":"));
+		column.label = metric_files_label(&columns->files, file);
 	}
-	*room -= size;
+	column.hash = results_values_hash((struct bytes[]){column.key, column.label},
+					  column.is_of_file ? 2 : 1);
+	return column;
+}
+
+static void add_column(struct metric_columns *columns, struct column_identity column)
+{
+	AUTO_BUFFER name = BUFFER_INIT(SIZE_MAX);
+
+	if (id_map_find(&columns->positions, column.hash) != ID_MAP_NONE)
+		return;
+	must_ok(id_map_add(&columns->positions, column.hash, columns->count));
+	if (column.is_of_file) {
+		buffer_must_append(&name, column.label.len > 0 ? column.label
+							       : BYTES(METRIC_DEFAULT_LABEL));
+		buffer_must_append(&name, BYTES(":"));
+	}
+	buffer_must_append(&name, column.key);
+	buffer_must_append(&name, bytes_of("", 1));
+	GROW(columns->names, columns->capacity, columns->count + 1, 16);
 	columns->names[columns->count++] = must_strndup((const char *)name.data, name.len);
 }
 
-static size_t count_entries(struct bytes entries)
+/* Returns whether the name is that of the column at `position`, which gets it if it is free. */
+static bool claim_name(struct id_map *owners, const char *text, uint32_t position,
+		       const struct columns *inputs)
 {
-	size_t count = 0;
+	const struct bytes name = bytes_str(text);
+	const struct id key = results_values_hash(&name, 1);
 
-	for (struct results_entry entry; results_index_next(&entries, &entry);)
-		count++;
-	return count;
+	if (results_table_is_own_name(name) || columns_find(inputs, name) < inputs->count)
+		return false;
+	if (id_map_find(owners, key) == ID_MAP_NONE)
+		must_ok(id_map_add(owners, key, position));
+	return id_map_find(owners, key) == position;
 }
 
-static bool is_taken(const struct metric_columns *columns, uint32_t own,
-		     const struct columns *inputs)
+static void rename_clashes(struct metric_columns *columns, const struct columns *inputs)
 {
-	const struct bytes name = bytes_str(columns->names[own]);
+	struct id_map owners;
 
-	for (uint32_t i = 0; i < columns->count; i++)
-		if (i != own && strcmp(columns->names[i], columns->names[own]) == 0)
-			return true;
-	return results_table_is_own_name(name) || columns_find(inputs, name) < inputs->count;
-}
-
-void metric_columns_init(struct metric_columns *columns, struct bytes entries,
-			 const struct columns *inputs)
-{
-	size_t room = NAMES_SIZE_MAX / (count_entries(entries) + 1);
-	struct metric metric;
-
-	*columns = (struct metric_columns){0};
-	id_map_init(&columns->positions, METRICS_MAX);
-	for (struct results_entry entry; results_index_next(&entries, &entry);)
-		for (struct bytes rest = metrics_of(&entry); metrics_next(&rest, &metric);)
-			add_column(columns, metric.name, &room);
+	id_map_init(&owners, METRIC_NAMES_MAX);
+	for (uint32_t i = 0; i < columns->count; i++) /* a renamed column takes no other's name */
+		(void)claim_name(&owners, columns->names[i], i, inputs);
 	for (uint32_t i = 0; i < columns->count; i++) {
-		while (is_taken(columns, i, inputs)) {
+		while (!claim_name(&owners, columns->names[i], i, inputs)) {
 			char *longer =
 				must_malloc(sizeof(CLASH_PREFIX) + strlen(columns->names[i]));
 
@@ -79,29 +91,56 @@ void metric_columns_init(struct metric_columns *columns, struct bytes entries,
 			columns->names[i] = longer;
 		}
 	}
+	id_map_fini(&owners);
+}
+
+static bool has_room_for_full_lines(const struct metric_columns *columns, uint32_t line_count)
+{
+	size_t size = 0;
+
+	for (uint32_t i = 0; i < columns->count; i++)
+		size += strlen(columns->names[i]) + strlen(",\"\":null");
+	return columns->count <= FULL_LINE_METRICS_MAX && size <= FULL_LINES_SIZE_MAX / line_count;
+}
+
+void metric_columns_init(struct metric_columns *columns, struct bytes entries,
+			 const struct columns *inputs)
+{
+	uint32_t line_count = 1;
+	struct metric metric;
+
+	*columns = (struct metric_columns){0};
+	metric_files_init(&columns->files, entries);
+	id_map_init(&columns->positions, METRIC_NAMES_MAX);
+	for (struct results_entry entry; results_index_next(&entries, &entry); line_count++)
+		for (struct metric_list list = metrics_of_entry(&entry);
+		     metrics_next(&list, &metric);)
+			add_column(columns, identify(columns, list.file, metric.name));
+	rename_clashes(columns, inputs);
+	columns->csv_count = (uint32_t)min_u64(
+		columns->count, min_u64(CSV_METRICS_MAX, CSV_CELLS_MAX / line_count));
+	columns->has_full_lines = has_room_for_full_lines(columns, line_count);
 }
 
 void metric_columns_fini(struct metric_columns *columns)
 {
+	metric_files_fini(&columns->files);
 	id_map_fini(&columns->positions);
 	for (uint32_t i = 0; i < columns->count; i++)
 		free(columns->names[i]);
+	free(columns->names);
 }
 
-void metric_columns_read_row(const struct metric_columns *columns,
-			     const struct results_entry *entry, struct metric out[METRICS_MAX])
+bool metric_columns_next(const struct metric_columns *columns, struct metric_list *list,
+			 struct metric *out, uint32_t *position)
 {
-	struct metric metric;
-
-	for (uint32_t i = 0; i < columns->count; i++)
-		out[i] = (struct metric){.kind = METRIC_NULL, .text = BYTES("")};
-	for (struct bytes rest = metrics_of(entry); metrics_next(&rest, &metric);) {
-		const uint32_t position = position_of(columns, metric.name);
-
-		if (position != ID_MAP_NONE && metric.kind != METRIC_NULL)
-			out[position] = metric;
-	}
+	if (!metrics_next(list, out))
+		return false;
+	*position = id_map_find(&columns->positions, identify(columns, list->file, out->name).hash);
+	return true;
 }
+
+/* --- Cells --- */
 
 /* A number is bare however long it is, because an apostrophe would make it text for every reader. */
 static void extend_csv(const struct metric *cells, uint32_t count, struct buffer *table)
@@ -115,7 +154,7 @@ static void extend_csv(const struct metric *cells, uint32_t count, struct buffer
 		putc(',', stream);
 		if (cell->kind == METRIC_LITERAL)
 			fwrite(cell->text.data, 1, cell->text.len, stream);
-		else if (cell->text.len > 0)
+		else if (cell->kind != METRIC_NULL && cell->text.len > 0)
 			csv_write_text(stream, cell->text);
 	}
 	fputs("\r\n", stream);
@@ -127,36 +166,53 @@ static void extend_csv(const struct metric *cells, uint32_t count, struct buffer
 	free(text);
 }
 
+static void add_member(struct buffer *json, const char *name, struct metric metric)
+{
+	buffer_must_append(json, BYTES(","));
+	must_ok(json_append_string(json, bytes_str(name)));
+	buffer_must_append(json, BYTES(":"));
+	if (metric.kind == METRIC_TEXT)
+		must_ok(json_append_string(json, metric.text));
+	else
+		buffer_must_append(json, metric.text);
+}
+
 void metric_columns_extend_header(const struct metric_columns *columns, struct result_lines *tables)
 {
-	struct metric cells[METRICS_MAX];
+	if (columns->count == 0)
+		return;
+	struct metric *cells = must_calloc(columns->csv_count, sizeof(*cells));
 
-	for (uint32_t i = 0; i < columns->count; i++)
+	for (uint32_t i = 0; i < columns->csv_count; i++)
 		cells[i] =
 			(struct metric){.kind = METRIC_TEXT, .text = bytes_str(columns->names[i])};
-	extend_csv(cells, columns->count, &tables->csv);
+	extend_csv(cells, columns->csv_count, &tables->csv);
+	free(cells);
 }
 
 void metric_columns_extend_row(const struct metric_columns *columns,
 			       const struct results_entry *entry, struct result_lines *tables)
 {
-	struct metric cells[METRICS_MAX];
-	struct buffer *json = &tables->json;
+	struct metric_list list = metrics_of_entry(entry);
+	struct metric metric;
+	uint32_t position;
 
 	if (columns->count == 0)
 		return;
-	metric_columns_read_row(columns, entry, cells);
-	extend_csv(cells, columns->count, &tables->csv);
-	json->len -= strlen("}\n");
-	for (uint32_t i = 0; i < columns->count; i++) {
-		buffer_must_append(json, BYTES(","));
-		must_ok(json_append_string(json, bytes_str(columns->names[i])));
-		buffer_must_append(json, BYTES(":"));
-		if (cells[i].kind == METRIC_TEXT)
-			must_ok(json_append_string(json, cells[i].text));
-		else
-			buffer_must_append(json, cells[i].kind == METRIC_NULL ? BYTES("null")
-									      : cells[i].text);
+	struct metric *cells = must_calloc(columns->csv_count, sizeof(*cells));
+
+	for (uint32_t i = 0; i < columns->csv_count; i++)
+		cells[i] = (struct metric){.kind = METRIC_NULL, .text = BYTES("null")};
+	tables->json.len -= strlen("}\n");
+	while (metric_columns_next(columns, &list, &metric, &position)) {
+		if (position < columns->csv_count)
+			cells[position] = metric;
+		if (!columns->has_full_lines)
+			add_member(&tables->json, columns->names[position], metric);
 	}
-	buffer_must_append(json, BYTES("}\n"));
+	for (uint32_t i = 0; columns->has_full_lines && i < columns->csv_count; i++)
+		add_member(&tables->json, columns->names[i], cells[i]);
+	buffer_must_append(&tables->json, BYTES("}\n"));
+	extend_csv(cells, columns->csv_count, &tables->csv);
+	free(cells);
 }

@@ -2,14 +2,17 @@
  * of their first appearance. No I/O. */
 #pragma once
 
-#include "cli/job/sweep/metrics.h"
+#include "cli/job/sweep/metric_files.h"
 #include "cli/job/sweep/results_table.h"
 
+/* It borrows from the entries. */
 struct metric_columns {
-	struct id_map positions;  /* by the hash of the name that the rows use */
-	char *names[METRICS_MAX]; /* with `metric_` in front if the table has that name already */
-	uint32_t count;
-	bool has_overflow; /* the rows have further metrics */
+	struct metric_files files;
+	struct id_map positions; /* by the hash of the label and the key */
+	char **names;            /* with `metric_` in front if the table has that name already */
+	uint32_t count, capacity;
+	uint32_t csv_count;  /* results.csv has only the first ones */
+	bool has_full_lines; /* otherwise a line of results.jsonl has only its row's metrics */
 };
 
 void metric_columns_init(struct metric_columns *columns, struct bytes entries,
@@ -17,9 +20,9 @@ void metric_columns_init(struct metric_columns *columns, struct bytes entries,
 void metric_columns_fini(struct metric_columns *columns);
 #define AUTO_METRIC_COLUMNS __attribute__((cleanup(metric_columns_fini))) struct metric_columns
 
-/* Fills in a value for each column. One that the row lacks is METRIC_NULL, without text. */
-void metric_columns_read_row(const struct metric_columns *columns,
-			     const struct results_entry *entry, struct metric out[METRICS_MAX]);
+/* Removes the first metric from one of those entries' lists, and finds its column. Returns false at the end. */
+bool metric_columns_next(const struct metric_columns *columns, struct metric_list *list,
+			 struct metric *out, uint32_t *position);
 /* These extend the line that has just been added to the tables. */
 void metric_columns_extend_header(const struct metric_columns *columns,
 				  struct result_lines *tables);

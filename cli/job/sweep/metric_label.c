@@ -1,6 +1,7 @@
 /* Matches a path with the text before a pattern's first wildcard, and with that after its last. */
 #include "cli/job/sweep/metric_label.h"
 
+#include <ctype.h>
 #include <string.h>
 
 #include "core/base/bytes_ops.h"
@@ -72,8 +73,73 @@ static bool remove_values(struct bytes path, struct bytes pattern, const struct 
 	return false;
 }
 
+static void write_label(struct bytes text, struct buffer *out)
+{
+	text = bytes_trim(text, SEPARATORS);
+	for (size_t i = 0; i < text.len; i++) /* a value leaves the separators on both sides */
+		if (i == 0 || !strchr(SEPARATORS, text.data[i]) ||
+		    !strchr(SEPARATORS, text.data[i - 1]))
+			buffer_must_append(out, bytes_of(text.data + i, 1));
+	if (out->len == 0)
+		buffer_must_append(out, BYTES(METRIC_DEFAULT_LABEL));
+}
+
+static bool is_named_in_full(const struct row_download_paths *downloads, struct bytes path)
+{
+	AUTO_BUFFER kept = BUFFER_INIT(SIZE_MAX);
+
+	for (struct bytes rest = downloads->patterns; rest.len > 0;) {
+		struct bytes unmatched = path;
+
+		if (take_expanded(&unmatched, bytes_split(rest, ' ', &rest), &downloads->row,
+				  &kept) &&
+		    unmatched.len == 0)
+			return true;
+	}
+	return false;
+}
+
+static bool has_letter_at(struct bytes text, size_t position)
+{
+	return position < text.len && (isalpha(text.data[position]) || text.data[position] >= 0x80);
+}
+
+/* The length of the row's longest value that begins at `start` and is no part of a longer word; or 0. */
+static size_t measure_value(struct bytes label, size_t start, const struct columns *row)
+{
+	const struct bytes rest = bytes_of(label.data + start, label.len - start);
+	size_t len = 0;
+
+	for (const struct bytes *value = row->values; value < row->values + row->count; value++) {
+		if (value->len <= len || !bytes_has_prefix(rest, *value))
+			continue;
+		const bool continues_word =
+			start > 0 && has_letter_at(label, start - 1) && has_letter_at(rest, 0);
+		const bool is_continued =
+			has_letter_at(rest, value->len - 1) && has_letter_at(rest, value->len);
+
+		if (!continues_word && !is_continued && bytes_trim(*value, SEPARATORS).len > 0)
+			len = value->len;
+	}
+	return len;
+}
+
+static void write_generic_label(struct bytes label, const struct columns *row, struct buffer *out)
+{
+	AUTO_BUFFER kept = BUFFER_INIT(SIZE_MAX);
+
+	for (size_t i = 0; i < label.len;) {
+		const size_t value_len = measure_value(label, i, row);
+
+		if (value_len == 0 && !isdigit(label.data[i]))
+			buffer_must_append(&kept, bytes_of(label.data + i, 1));
+		i += value_len > 0 ? value_len : 1;
+	}
+	write_label(buffer_bytes(&kept), out);
+}
+
 void metric_label_of_file(const struct row_download_paths *downloads, struct bytes path,
-			  struct buffer *out)
+			  struct buffer *label, struct buffer *generic_label)
 {
 	AUTO_BUFFER kept = BUFFER_INIT(SIZE_MAX);
 	const size_t suffix_len = strlen(METRIC_FILE_SUFFIX);
@@ -91,12 +157,9 @@ void metric_label_of_file(const struct row_download_paths *downloads, struct byt
 	if (text.len >= suffix_len &&
 	    memcmp(text.data + text.len - suffix_len, METRIC_FILE_SUFFIX, suffix_len) == 0)
 		text.len -= suffix_len;
-	text = bytes_trim(text, SEPARATORS);
-	buffer_clear(out);
-	for (size_t i = 0; i < text.len; i++) /* a value leaves the separators on both sides */
-		if (i == 0 || !strchr(SEPARATORS, text.data[i]) ||
-		    !strchr(SEPARATORS, text.data[i - 1]))
-			buffer_must_append(out, bytes_of(text.data + i, 1));
-	if (out->len == 0)
-		buffer_must_append(out, BYTES("json"));
+	buffer_clear(label);
+	buffer_clear(generic_label);
+	write_label(text, label);
+	if (!is_named_in_full(downloads, path))
+		write_generic_label(buffer_bytes(label), &downloads->row, generic_label);
 }

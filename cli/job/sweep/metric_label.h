@@ -1,12 +1,16 @@
 /* Names a JSON file in the columns of its metrics. No I/O.
  *
  * The label is the file's path without `.json`, and without the values that the row has put into its
- * download path. It does not depend on the row's other files. What a wildcard matches stays in it. */
+ * download path. It does not depend on the row's other files. What a wildcard matches stays in it.
+ *
+ * The generic label also lacks the row's values elsewhere, and all digits. A file that a download path names
+ * in full has none. metric_files.h chooses between the two. */
 #pragma once
 
 #include "sched/job/arrays/columns.h"
 
-#define METRIC_FILE_SUFFIX ".json"
+#define METRIC_FILE_SUFFIX   ".json"
+#define METRIC_DEFAULT_LABEL "json" /* if nothing is left of the path */
 
 /* Starts zeroed, for a row of which they are not known. */
 struct row_download_paths {
@@ -15,6 +19,6 @@ struct row_download_paths {
 	struct columns row;
 };
 
-/* Replaces the content of `out`, and never leaves it empty. */
+/* Replaces the content of both buffers, and never leaves `label` empty. */
 void metric_label_of_file(const struct row_download_paths *downloads, struct bytes path,
-			  struct buffer *out);
+			  struct buffer *label, struct buffer *generic_label);

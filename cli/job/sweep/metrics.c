@@ -4,7 +4,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cli/job/sweep/results_index.h"
 #include "core/base/bytes_ops.h"
+#include "core/base/id_map.h"
 #include "core/base/json_escape.h"
 #include "core/base/minmax.h"
 #include "core/base/must.h"
@@ -17,16 +19,34 @@
 
 /* --- Lists --- */
 
-bool metrics_next(struct bytes *list, struct metric *out)
+static bool take_item(struct metric_list *list, struct metric *out)
 {
-	out->name = bytes_split(*list, '\0', list);
-	const struct bytes value = bytes_split(*list, '\0', list);
+	out->name = bytes_split(list->rest, '\0', &list->rest);
+	const struct bytes value = bytes_split(list->rest, '\0', &list->rest);
 
 	if (value.len == 0)
 		return false;
 	out->kind = value.data[0];
 	out->text = bytes_of(value.data + 1, value.len - 1);
+	if (out->kind == METRIC_FILE)
+		list->file = (struct metric_file){out->name, out->text};
 	return true;
+}
+
+bool metrics_next(struct metric_list *list, struct metric *out)
+{
+	while (take_item(list, out))
+		if (out->kind != METRIC_FILE)
+			return true;
+	return false;
+}
+
+bool metrics_next_file(struct metric_list *list)
+{
+	for (struct metric item; take_item(list, &item);)
+		if (item.kind == METRIC_FILE && item.name.len > 0)
+			return true;
+	return false;
 }
 
 static void append_metric(struct buffer *list, struct metric metric)
@@ -35,14 +55,6 @@ static void append_metric(struct buffer *list, struct metric metric)
 	buffer_must_append(list, bytes_of((uint8_t[]){'\0', (uint8_t)metric.kind}, 2));
 	buffer_must_append(list, metric.text);
 	buffer_must_append(list, END_OF_TEXT);
-}
-
-static bool has_name(struct bytes list, struct bytes name)
-{
-	for (struct metric metric; metrics_next(&list, &metric);)
-		if (bytes_equal(metric.name, name))
-			return true;
-	return false;
 }
 
 /* --- Tokens --- */
@@ -225,9 +237,24 @@ struct reader {
 	struct bytes rest;
 	struct buffer *name; /* of the current member, with those of the objects around it */
 	struct buffer *out;
-	uint32_t count;
+	struct id_map names; /* in `out` */
 	bool has_long_value;
 };
+
+static void reader_fini(struct reader *r)
+{
+	id_map_fini(&r->names);
+}
+
+#define AUTO_READER __attribute__((cleanup(reader_fini))) struct reader
+
+static struct reader reader_of(struct bytes text, struct buffer *name, struct buffer *out)
+{
+	struct reader r = {.rest = text, .name = name, .out = out};
+
+	id_map_init(&r.names, METRIC_NAMES_MAX);
+	return r;
+}
 
 static enum metrics_outcome add_metric(struct reader *r, struct metric metric)
 {
@@ -235,12 +262,10 @@ static enum metrics_outcome add_metric(struct reader *r, struct metric metric)
 		r->has_long_value = true;
 		return METRICS_READ;
 	}
-	if (has_name(buffer_bytes(r->out), metric.name))
+	if (id_map_add(&r->names, results_values_hash(&metric.name, 1), 0) == ERR_EXISTS)
 		return METRICS_REPEATED_KEY;
-	if (r->count++ == METRICS_MAX)
-		return METRICS_TOO_LARGE;
 	append_metric(r->out, metric);
-	return METRICS_READ;
+	return r->out->len > METRICS_ROW_SIZE_MAX ? METRICS_NO_ROOM : METRICS_READ;
 }
 
 static enum metrics_outcome read_value(struct reader *r, uint32_t depth)
@@ -288,7 +313,7 @@ static struct bytes trim(struct bytes text)
 static enum metrics_outcome read_object(struct bytes text, bool may_be_followed, struct buffer *out)
 {
 	AUTO_BUFFER name = BUFFER_INIT(SIZE_MAX);
-	struct reader r = {.rest = text, .name = &name, .out = out};
+	AUTO_READER r = reader_of(text, &name, out);
 	enum metrics_outcome outcome = take(&r.rest, "{") ? read_members(&r, 0) : METRICS_INVALID;
 	const struct bytes after = may_be_followed ? bytes_before(r.rest, '\n') : r.rest;
 
@@ -368,15 +393,19 @@ enum metrics_outcome metrics_merge(const struct metrics_source *sources, uint32_
 				   struct buffer *out)
 {
 	AUTO_BUFFER name = BUFFER_INIT(SIZE_MAX);
-	struct reader r = {.out = out};
+	AUTO_READER r = reader_of(BYTES(""), &name, out);
 	enum metrics_outcome outcome = METRICS_READ;
 
 	buffer_clear(out);
 	for (uint32_t i = 0; i < count; i++) {
-		struct bytes rest = buffer_bytes(&sources[i].metrics);
+		struct metric_list list = {.rest = buffer_bytes(&sources[i].metrics)};
 
+		if (list.rest.len > 0 && (sources[i].label.len > 0 || out->len > 0))
+			append_metric(out, (struct metric){buffer_bytes(&sources[i].label),
+							   buffer_bytes(&sources[i].generic_label),
+							   METRIC_FILE});
 		for (struct metric metric;
-		     outcome == METRICS_READ && metrics_next(&rest, &metric);) {
+		     outcome == METRICS_READ && metrics_next(&list, &metric);) {
 			buffer_clear(&name);
 			buffer_must_append(&name, buffer_bytes(&sources[i].label));
 			if (name.len > 0)
@@ -384,8 +413,6 @@ enum metrics_outcome metrics_merge(const struct metrics_source *sources, uint32_
 			buffer_must_append(&name, metric.name);
 			metric.name = buffer_bytes(&name);
 			outcome = add_metric(&r, metric);
-			if (out->len > METRICS_ROW_SIZE_MAX)
-				outcome = METRICS_NO_ROOM;
 		}
 	}
 	if (outcome != METRICS_READ)

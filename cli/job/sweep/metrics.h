@@ -1,28 +1,41 @@
 /* The values that an element reports, as a JSON object or as one line of output. No I/O.
  *
- * A list of metrics has, for each, its name and a NUL, then its kind, its text and a NUL. */
+ * A list of metrics has, for each, its name and a NUL, then its kind, its text and a NUL. In a row's list, an
+ * item of the kind METRIC_FILE says where the following ones come from. */
 #pragma once
 
 #include "core/base/bytes.h"
 
 #define METRICS_SOURCE_MAX (64u << 10)
-#define METRICS_MAX        500u  /* in a row, and in a table */
 #define METRIC_TEXT_MAX    4096u /* for a name, and for a value */
 #define METRIC_OF_LINE     "value"
 /* Of the lists in an index. A sweep whose output is JSON data must not fill it. */
 #define METRICS_ROW_SIZE_MAX   (16u << 10)
 #define METRICS_TOTAL_SIZE_MAX (64u << 20)
+#define METRIC_NAMES_MAX       (1u << 29) /* more than any index holds */
 
 enum metric_kind {
 	METRIC_NULL = 'n',
 	METRIC_LITERAL = 'l', /* a JSON number as it was written, `true` or `false` */
 	METRIC_TEXT = 't',    /* also NaN and the infinities, which JSON lacks */
 	METRIC_LIST = 'a',    /* valid JSON */
+	METRIC_FILE = 'f',    /* its name and its text are the members of a struct metric_file */
 };
 
 struct metric {
 	struct bytes name, text;
 	enum metric_kind kind;
+};
+
+/* See metric_label.h. Both are empty for the output. */
+struct metric_file {
+	struct bytes label, generic_label;
+};
+
+/* Reads a list. Start with only `rest` set. */
+struct metric_list {
+	struct bytes rest;
+	struct metric_file file; /* of the metric that was removed last */
 };
 
 enum metrics_outcome {
@@ -44,11 +57,13 @@ enum metrics_outcome metrics_read_output(struct bytes text, struct buffer *out);
 struct metrics_source {
 	const char *name;
 	struct buffer metrics;
-	struct buffer label; /* see metric_label.h; empty for the output */
+	struct buffer label, generic_label; /* as in struct metric_file */
 };
 
 /* Replaces the content of `out`. A file's metrics are named LABEL:NAME. */
 enum metrics_outcome metrics_merge(const struct metrics_source *sources, uint32_t count,
 				   struct buffer *out);
 /* Remove the first metric. Returns false at the end. */
-bool metrics_next(struct bytes *list, struct metric *out);
+bool metrics_next(struct metric_list *list, struct metric *out);
+/* Remove all before the next file's metrics. Returns false at the end. */
+bool metrics_next_file(struct metric_list *list);

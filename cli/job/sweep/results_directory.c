@@ -549,10 +549,13 @@ static void warn_once_of_overflow(const struct metric_columns *metrics)
 {
 	static bool has_warned;
 
-	if (metrics->has_overflow && !has_warned)
-		fail(EXIT_OK, "warning: the tables have only the first %u of the rows' metrics",
-		     metrics->count);
-	has_warned = has_warned || metrics->has_overflow;
+	if (has_warned || metrics->csv_count == metrics->count)
+		return;
+	fail(EXIT_OK,
+	     "warning: " RESULTS_TABLE " has room for only %u metrics; " RESULTS_EXACT_TABLE
+	     " has them all",
+	     metrics->csv_count);
+	has_warned = true;
 }
 
 static enum err build_tables(struct bytes header, struct bytes entries, struct result_lines *out)

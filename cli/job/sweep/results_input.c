@@ -300,7 +300,7 @@ struct next_stage {
 	const struct columns *inputs;
 	const struct metric_columns *metrics;
 	struct bytes other_uses;
-	bool is_passed[METRICS_MAX];
+	uint32_t passed[COLUMNS_MAX], passed_count; /* the positions of the metrics that it uses */
 
 	/* The rows that lack such a metric. */
 	uint32_t lacking_count;
@@ -354,7 +354,7 @@ static bool add_header(struct next_stage *stage, struct input_table *table)
 		if (header.count == COLUMNS_MAX)
 			return input_table_fail(table, "more than the limit of %u columns",
 						COLUMNS_MAX);
-		stage->is_passed[i] = true;
+		stage->passed[stage->passed_count++] = i;
 		header.names[header.count++] = name;
 	}
 	return input_table_add_header(table, &header);
@@ -446,12 +446,25 @@ static int report_lacking(const struct next_stage *stage)
 		    stage->lacking_count, path, stage->first_lacking, stage->first_lacked, path);
 }
 
+static bool find_value(const struct next_stage *stage, const struct results_entry *entry,
+		       uint32_t column, struct bytes *out)
+{
+	struct metric_list list = metrics_of_entry(entry);
+	struct metric metric;
+
+	for (uint32_t position; metric_columns_next(stage->metrics, &list, &metric, &position);) {
+		*out = metric.text;
+		if (position == column)
+			return metric.kind != METRIC_NULL;
+	}
+	return false;
+}
+
 static bool add_row(struct next_stage *stage, const struct results_entry *entry,
 		    struct input_table *table)
 {
 	AUTO_TABLE_INPUTS row = {0};
 	const struct results_path in_place = results_path(stage->d->path, entry->name);
-	struct metric metrics[METRICS_MAX];
 	struct bytes *values = row.columns.values;
 
 	if (!results_table_read_inputs(entry->line, &row) ||
@@ -459,15 +472,11 @@ static bool add_row(struct next_stage *stage, const struct results_entry *entry,
 		return input_table_fail(table, "the record of %s is damaged", entry->name);
 	values[row.columns.count++] =
 		bytes_str(stage->spec->directory[0] ? in_place.s : entry->name);
-	metric_columns_read_row(stage->metrics, entry, metrics);
-	for (uint32_t i = 0; i < stage->metrics->count; i++) {
-		if (!stage->is_passed[i])
-			continue;
-		if (metrics[i].kind == METRIC_NULL) {
-			note_lacking(stage, entry, i);
+	for (uint32_t i = 0; i < stage->passed_count; i++) {
+		if (!find_value(stage, entry, stage->passed[i], &values[row.columns.count++])) {
+			note_lacking(stage, entry, stage->passed[i]);
 			return true;
 		}
-		values[row.columns.count++] = metrics[i].text;
 	}
 	return input_table_add_row(table, values, row.columns.count);
 }

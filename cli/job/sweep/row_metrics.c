@@ -19,8 +19,7 @@ static void warn_once(const struct results_directory *d, const char *path,
 	static const char *const problems[METRICS_OUTCOME_COUNT] = {
 		[METRICS_INVALID] = "gives no columns, as it is not one valid JSON object in UTF-8",
 		[METRICS_REPEATED_KEY] = "gives no columns, as two of its values have one name",
-		[METRICS_TOO_LARGE] =
-			"gives no columns, as it exceeds 64 KiB, 500 values or 64 JSON files",
+		[METRICS_TOO_LARGE] = "gives no columns, as it exceeds 64 KiB or 64 JSON files",
 		[METRICS_LONG_VALUE] = "has a value of more than 4 KiB, which the tables leave out",
 		[METRICS_NO_ROOM] =
 			"gives no columns, as metrics exceed 16 KiB a row or 64 MiB in all"};
@@ -110,7 +109,9 @@ void row_metrics_read(struct results_directory *d, struct results_entry *entry,
 
 	for (uint32_t i = 0; i < count; i++) {
 		buffer_init(&sources[i].label, SIZE_MAX);
-		metric_label_of_file(downloads, bytes_str(sources[i].name), &sources[i].label);
+		buffer_init(&sources[i].generic_label, SIZE_MAX);
+		metric_label_of_file(downloads, bytes_str(sources[i].name), &sources[i].label,
+				     &sources[i].generic_label);
 	}
 	if (entry->stdout_name > 0 && !entry->is_cut)
 		sources[count++] = (struct metrics_source){.name = output.s};
@@ -120,6 +121,7 @@ void row_metrics_read(struct results_directory *d, struct results_entry *entry,
 	for (uint32_t i = 0; i < count; i++) {
 		buffer_fini(&sources[i].metrics);
 		buffer_fini(&sources[i].label);
+		buffer_fini(&sources[i].generic_label);
 	}
 	if (d->metrics_size + storage->len > METRICS_TOTAL_SIZE_MAX) {
 		warn_once(d, entry->name, METRICS_NO_ROOM);
