@@ -18,12 +18,9 @@
 #include "cli/job/follow/early_output.h"
 #include "cli/job/follow/element_rounds.h"
 #include "cli/job/follow/live_progress.h"
-#include "cli/job/sweep/element_store.h"
-#include "cli/job/sweep/element_values.h"
-#include "cli/job/sweep/results_table.h"
+#include "cli/job/sweep/gathered_rows.h"
 #include "cli/job/sweep/results_tree.h"
 #include "cli/job/sweep/row_contents.h"
-#include "cli/job/sweep/shared_files.h"
 #include "core/base/grow.h"
 #include "core/base/must.h"
 #include "sched/api/jobs.h"
@@ -33,17 +30,6 @@
  * last one took. */
 #define SAVE_SPACING 4
 
-struct element {
-	struct results_entry entry;   /* its line is empty until it has a row */
-	struct result_lines lines;    /* unless the entry borrows them from the directory */
-	struct entry_storage storage; /* likewise */
-	enum results_gap gap;
-	uint32_t attempt, printed_attempt; /* the first is that of its row */
-	bool has_succeeded, is_cancelled;
-	bool is_stale; /* it has been seen waiting or running since its entry was made */
-	bool needs_confirmation;
-};
-
 struct gatherer {
 	struct client *c;
 	struct job_elements job;
@@ -51,23 +37,14 @@ struct gatherer {
 	struct early_output early_output;
 	struct gather_output *output; /* may be NULL */
 	bool is_catching_up;
-	struct shared_files shared_files; /* of the job, with its reruns */
 	struct results_directory *directory;
-	struct buffer header_line;
-	struct table_inputs input_names; /* read from the header, once there is one */
-	bool has_input_names;
-	struct element_names names;
+	struct gathered_rows rows;
 	struct element_store store;
 
-	/* By position in the array, as far as rounds have come. */
-	struct element *elements;
-	uint32_t count, capacity;
-	struct bytes unvisited; /* the directory's entries beyond those */
 	uint32_t printed_count;
 	bool is_last_round, is_cancelled;
 	bool has_all_files; /* that the elements have saved */
 
-	bool needs_save;
 	bool has_saved_unconfirmed; /* and no element has been copied since */
 	int64_t next_save_ms;
 };
@@ -94,7 +71,7 @@ static int confirm_elements(struct gatherer *g)
 	struct element_receipt *receipts = NULL;
 	uint32_t count = 0, capacity = 0;
 
-	for (struct element *e = g->elements; e < g->elements + g->count; e++) {
+	for (struct gathered_row *e = g->rows.items; e < g->rows.items + g->rows.count; e++) {
 		if (!e->needs_confirmation)
 			continue;
 		e->needs_confirmation = false;
@@ -107,47 +84,23 @@ static int confirm_elements(struct gatherer *g)
 	return report(g, code);
 }
 
-/* The directory may also have the entries of earlier jobs. */
-static enum err merge_entries(const struct gatherer *g, struct buffer *out)
-{
-	struct bytes rest = g->directory->entries;
-	struct results_entry earlier;
-	bool has_earlier = results_index_next(&rest, &earlier);
-	enum err err = OK;
-
-	for (uint32_t i = 0; i < g->count && err == OK; i++) {
-		const struct results_entry *entry = &g->elements[i].entry;
-
-		while (err == OK && has_earlier && earlier.index <= entry->index) {
-			if (earlier.index < entry->index)
-				err = results_index_add_entry(out, &earlier);
-			has_earlier = results_index_next(&rest, &earlier);
-		}
-		if (err == OK && entry->name[0])
-			err = results_index_add_entry(out, entry);
-	}
-	if (err == OK && has_earlier)
-		err = results_index_add_entry(out, &earlier);
-	return err == OK ? buffer_append(out, rest) : err;
-}
-
 static int save(struct gatherer *g)
 {
 	AUTO_BUFFER entries = BUFFER_INIT(RESULTS_INDEX_MAX);
 	const int64_t started_ms = monotonic_ms();
 
-	if (merge_entries(g, &entries) != OK)
+	if (gathered_rows_merge(&g->rows, &entries) != OK)
 		return fail(EXIT_ERROR, "the table of results is too large");
 	const int code = results_directory_save(g->directory, buffer_bytes(&entries));
 
-	g->needs_save = false;
+	g->rows.needs_save = false;
 	g->next_save_ms = monotonic_ms() + SAVE_SPACING * (monotonic_ms() - started_ms);
 	return code;
 }
 
 static int save_if_due(struct gatherer *g)
 {
-	if (!g->needs_save || g->is_last_round || monotonic_ms() < g->next_save_ms)
+	if (!g->rows.needs_save || g->is_last_round || monotonic_ms() < g->next_save_ms)
 		return EXIT_OK;
 	const int code = save(g);
 
@@ -165,104 +118,14 @@ static int confirm_saved(struct gatherer *g)
 
 /* --- One element --- */
 
-static void add_element(struct gatherer *g)
+static void mark_ended(struct gatherer *g, const struct gathered_row *element)
 {
-	const uint32_t index =
-		g->count == 0
-			? g->job.range.first
-			: job_array_next(&g->job.range, g->elements[g->count - 1].entry.index);
-	struct element element = {.entry.index = index,
-				  .storage = {BUFFER_INIT(RESULTS_INDEX_MAX), BUFFER_INIT(SIZE_MAX),
-					      BUFFER_INIT(RESULTS_INDEX_MAX)}};
-	struct results_entry entry;
-
-	for (struct bytes rest = g->unvisited;
-	     results_index_next(&rest, &entry) && entry.index <= index;) {
-		g->unvisited = rest;
-		if (entry.index == index)
-			element.entry = entry;
-	}
-	result_lines_init(&element.lines);
-	GROW(g->elements, g->capacity, g->count + 1, 64);
-	g->elements[g->count++] = element;
+	element_rounds_mark_ended(&g->rounds, (uint32_t)(element - g->rows.items));
 }
 
-/* Elements are first visited in index order, so names do not depend on the order of their ends. */
-static void choose_name(struct gatherer *g, const struct job_detail *detail,
-			struct results_entry *entry)
+static bool was_found_ended(const struct gatherer *g, const struct gathered_row *element)
 {
-	const char *named_by = g->directory->header.named_by;
-	struct columns inputs;
-
-	element_values_read(&detail->table, 0, &inputs);
-	const uint32_t column = columns_find(&inputs, bytes_str(named_by));
-	const bool has_value = named_by[0] && column < inputs.count;
-
-	element_names_choose_by(&g->names, has_value, has_value ? inputs.values[column] : BYTES(""),
-				entry->index, entry->name);
-}
-
-static uint64_t attempt_of(const struct job_detail *detail)
-{
-	return job_detail_cell(detail, JOB_COLUMN_ATTEMPT).number;
-}
-
-/* Gives `inputs` the names that the tables have for them. */
-static void name_inputs(struct gatherer *g, struct columns *inputs)
-{
-	struct results_header *header = &g->directory->header;
-
-	if (header->line.len == 0) {
-		results_table_header(inputs, &g->header_line);
-		header->line = buffer_bytes(&g->header_line);
-	}
-	if (!g->has_input_names)
-		g->has_input_names = results_table_read_header(header->line, &g->input_names);
-	for (uint32_t i = 0; i < inputs->count && i < g->input_names.columns.count; i++)
-		inputs->names[i] = g->input_names.columns.names[i];
-}
-
-static void record_origin(const struct gatherer *g, const struct job_detail *detail,
-			  struct results_entry *entry)
-{
-	const struct result_origin *origin = &g->directory->header.origin;
-	const uint64_t rerun_shared = shared_files_of_rerun(
-		&g->shared_files, job_detail_cell(detail, JOB_COLUMN_ASSIGNED).number);
-
-	entry->origin.command = origin->command;
-	entry->origin.secrets = origin->secrets;
-	entry->origin.shared = rerun_shared != 0 ? rerun_shared : origin->shared;
-	if (entry->origin.file_times == 0) /* otherwise the row has files of its own */
-		entry->origin.file_times = origin->file_times;
-}
-
-static void write_row(struct gatherer *g, const struct job_detail *detail, struct element *element)
-{
-	struct results_entry *entry = &element->entry;
-	struct columns inputs;
-
-	element_values_read(&detail->table, 0, &inputs);
-	name_inputs(g, &inputs);
-	entry->has_succeeded = element->has_succeeded =
-		job_detail_cell(detail, JOB_COLUMN_SUCCEEDED).number;
-	entry->values = results_values_hash(inputs.values, inputs.count);
-	entry->is_forgotten = false;
-	element->attempt = (uint32_t)attempt_of(detail);
-	results_table_row(&detail->table, entry, &inputs, element->gap, &element->lines);
-	entry->line = buffer_bytes(&element->lines.csv);
-	entry->exact_line = buffer_bytes(&element->lines.json);
-	element->is_cancelled = job_detail_state(&detail->table) == JOB_CANCELLED;
-	g->needs_save = true;
-}
-
-static void mark_ended(struct gatherer *g, const struct element *element)
-{
-	element_rounds_mark_ended(&g->rounds, (uint32_t)(element - g->elements));
-}
-
-static bool was_found_ended(const struct gatherer *g, const struct element *element)
-{
-	return element_rounds_has_ended(&g->rounds, (uint32_t)(element - g->elements));
+	return element_rounds_has_ended(&g->rounds, (uint32_t)(element - g->rows.items));
 }
 
 static bool needs_no_repair(const struct gatherer *g, const struct results_entry *entry)
@@ -271,7 +134,7 @@ static bool needs_no_repair(const struct gatherer *g, const struct results_entry
 }
 
 /* An element that never ran has a row, but no directory. */
-static bool is_stored(const struct gatherer *g, const struct element *element)
+static bool is_stored(const struct gatherer *g, const struct gathered_row *element)
 {
 	const struct results_entry *entry = &element->entry;
 
@@ -281,24 +144,18 @@ static bool is_stored(const struct gatherer *g, const struct element *element)
 					 : !results_directory_has(g->directory, entry->name);
 }
 
-static void forget_element(struct gatherer *g, struct element *element)
+static void forget_element(struct gatherer *g, struct gathered_row *element)
 {
 	struct results_entry *entry = &element->entry;
 
 	element->gap = is_stored(g, element) ? results_gap_of_stored(entry) : GAP_FORGOTTEN;
 	mark_ended(g, element);
-	if (entry->line.len > 0 || entry->is_forgotten)
-		return;
-	if (!entry->name[0])
-		element_names_choose_by(&g->names, g->directory->header.named_by[0] != '\0',
-					BYTES(""), entry->index, entry->name);
-	entry->is_forgotten = true;
-	g->needs_save = true;
+	gathered_rows_forget(&g->rows, entry);
 }
 
 /* Returns whether its files and output have to be copied. */
 static bool visit_element(struct gatherer *g, const struct job_detail *detail,
-			  struct element *element)
+			  struct gathered_row *element)
 {
 	struct results_entry *entry = &element->entry;
 
@@ -307,9 +164,9 @@ static bool visit_element(struct gatherer *g, const struct job_detail *detail,
 		return false;
 	}
 	if (!entry->name[0])
-		choose_name(g, detail, entry);
+		gathered_rows_choose_name(&g->rows, detail, entry);
 	const bool has_ended = job_detail_has_ended(detail);
-	const uint64_t attempt = attempt_of(detail);
+	const uint64_t attempt = job_detail_cell(detail, JOB_COLUMN_ATTEMPT).number;
 
 	element->is_stale = !has_ended;
 	if (!has_ended && !g->is_last_round)
@@ -326,12 +183,12 @@ static bool visit_element(struct gatherer *g, const struct job_detail *detail,
 		element->needs_confirmation = is_current && entry->receipt != 0;
 	/* A save would bring back to the tables what an interrupted --resume has taken out. */
 	const bool skips_save =
-		g->is_catching_up && is_current && entry->line.len > 0 && !g->needs_save;
+		g->is_catching_up && is_current && entry->line.len > 0 && !g->rows.needs_save;
 
 	if (entry->line.len == 0)
-		record_origin(g, detail, entry);
-	write_row(g, detail, element);
-	g->needs_save = !skips_save;
+		gathered_rows_record_origin(&g->rows, detail, entry);
+	gathered_rows_write(&g->rows, detail, element);
+	g->rows.needs_save = !skips_save;
 	mark_ended(g, element);
 	return false;
 }
@@ -342,7 +199,7 @@ static enum err encode_detail_request(void *context, uint32_t item, struct buffe
 {
 	const struct batch *batch = context;
 	const struct gatherer *g = batch->g;
-	const uint32_t index = g->elements[batch->positions[item]].entry.index;
+	const uint32_t index = g->rows.items[batch->positions[item]].entry.index;
 
 	return job_request_encode(job_elements_reference(&g->job, index).s, arguments);
 }
@@ -383,12 +240,12 @@ static void batch_fini(struct batch *batch)
 static int visit_batch(struct gatherer *g, struct batch *batch)
 {
 	struct element_copy copies[PREFETCH_BATCH_MAX];
-	struct element *copied[PREFETCH_BATCH_MAX];
+	struct gathered_row *copied[PREFETCH_BATCH_MAX];
 	uint32_t count = 0;
 	int code = read_details(batch);
 
 	for (uint32_t i = 0; code == EXIT_OK && i < batch->count; i++) {
-		struct element *element = &g->elements[batch->positions[i]];
+		struct gathered_row *element = &g->rows.items[batch->positions[i]];
 
 		if (!visit_element(g, &batch->details[i], element))
 			continue;
@@ -403,8 +260,8 @@ static int visit_batch(struct gatherer *g, struct batch *batch)
 		code = element_store_copy(&g->store, copies, count);
 	for (uint32_t i = 0; i < count && copied[i]->gap != GAP_COUNT; i++) {
 		copied[i]->needs_confirmation = copied[i]->entry.receipt != 0;
-		record_origin(g, copies[i].detail, &copied[i]->entry);
-		write_row(g, copies[i].detail, copied[i]);
+		gathered_rows_record_origin(&g->rows, copies[i].detail, &copied[i]->entry);
+		gathered_rows_write(&g->rows, copies[i].detail, copied[i]);
 		mark_ended(g, copied[i]);
 		if (copied[i]->gap != GAP_UNREACHABLE)
 			early_output_drop(&g->early_output, copies[i].download.job);
@@ -456,7 +313,7 @@ static int print_output(struct gatherer *g, uint32_t end)
 	int code = EXIT_OK;
 
 	for (; g->output && code == EXIT_OK && g->printed_count < end; g->printed_count++) {
-		struct element *element = &g->elements[g->printed_count];
+		struct gathered_row *element = &g->rows.items[g->printed_count];
 
 		if (!was_found_ended(g, element) ||
 		    (element->gap == GAP_UNREACHABLE && !g->is_last_round))
@@ -474,7 +331,7 @@ static int print_retried(struct gatherer *g)
 	int code = EXIT_OK;
 
 	for (uint32_t i = 0; i < g->printed_count && code == EXIT_OK; i++) {
-		const struct element *element = &g->elements[i];
+		const struct gathered_row *element = &g->rows.items[i];
 
 		if (element->attempt <= element->printed_attempt ||
 		    element->entry.stored_attempt != element->attempt)
@@ -488,18 +345,6 @@ static int print_retried(struct gatherer *g)
 
 /* --- Rounds --- */
 
-/* In case no element is left to name them. */
-static void read_column_names(struct gatherer *g, const struct job_detail *job)
-{
-	struct listing_cell list = job_detail_cell(job, JOB_COLUMN_COLUMNS), name;
-	struct columns inputs = {0};
-
-	while (inputs.count < COLUMNS_MAX && listing_list_next(&list, &name))
-		inputs.names[inputs.count++] = name.text;
-	if (inputs.count > 0)
-		name_inputs(g, &inputs);
-}
-
 static int begin_round(struct gatherer *g)
 {
 	const int code = element_rounds_begin(&g->rounds);
@@ -509,7 +354,7 @@ static int begin_round(struct gatherer *g)
 	g->is_cancelled = job_detail_state(&g->rounds.detail.table) == JOB_CANCELLED;
 	g->store.download_paths = job_detail_cell(&g->rounds.detail, JOB_COLUMN_DOWNLOAD).text;
 	if (g->directory->header.line.len == 0)
-		read_column_names(g, &g->rounds.detail);
+		gathered_rows_name_inputs(&g->rows, &g->rounds.detail);
 	archive_fetcher_forget_unreachable(&g->store.downloads.fetcher);
 	return EXIT_OK;
 }
@@ -519,13 +364,13 @@ static int gather_batch(struct gatherer *g, struct batch *batch)
 {
 	const uint32_t end = batch->positions[batch->count - 1] + 1;
 
-	while (g->count < end)
-		add_element(g);
+	while (g->rows.count < end)
+		gathered_rows_add(&g->rows, &g->job.range);
 	int code = visit_batch(g, batch);
 
 	if (code == EXIT_OK)
 		code = save_if_due(g);
-	return code == EXIT_OK ? print_output(g, g->is_last_round ? end : g->count) : code;
+	return code == EXIT_OK ? print_output(g, g->is_last_round ? end : g->rows.count) : code;
 }
 
 /* What a round saves last waits for the next round. If the job has ended by then, one request confirms
@@ -581,7 +426,7 @@ static int follow_to_end(struct gatherer *g)
 			break;
 		early_output_run(&g->early_output);
 		element_rounds_mark_output_taken(rounds);
-		if (!g->needs_save && !g->has_saved_unconfirmed)
+		if (!g->rows.needs_save && !g->has_saved_unconfirmed)
 			element_rounds_mark_handled(rounds);
 		element_rounds_wait(rounds, element_rounds_next_pause_ms(rounds));
 		code = begin_round(g);
@@ -635,7 +480,7 @@ static int gather_elements(struct gatherer *g, struct results_release_request *c
 
 static void mention_failed_files(const struct gatherer *g)
 {
-	for (const struct element *e = g->elements; e < g->elements + g->count; e++) {
+	for (const struct gathered_row *e = g->rows.items; e < g->rows.items + g->rows.count; e++) {
 		if (e->has_succeeded || e->entry.stored_attempt == 0)
 			continue;
 		fail(EXIT_OK,
@@ -651,7 +496,7 @@ static int finish(struct gatherer *g, const struct results_release_request *conf
 	struct results_gaps gaps = {.is_cancelled = g->is_cancelled};
 	int code = EXIT_OK;
 
-	for (const struct element *e = g->elements; e < g->elements + g->count; e++) {
+	for (const struct gathered_row *e = g->rows.items; e < g->rows.items + g->rows.count; e++) {
 		const bool needs_own_retry =
 			e->gap == GAP_NEVER_SAVED && e->is_cancelled && !g->is_cancelled;
 		struct results_entry entry = e->entry;
@@ -691,15 +536,6 @@ static int finish(struct gatherer *g, const struct results_release_request *conf
 	return code;
 }
 
-static void reserve_names(struct gatherer *g)
-{
-	struct results_entry entry;
-
-	element_names_reserve_tables(&g->names);
-	for (struct bytes rest = g->directory->entries; results_index_next(&rest, &entry);)
-		(void)element_names_reserve(&g->names, entry.name);
-}
-
 static void report_stop(const struct gatherer *g)
 {
 	fail(EXIT_OK,
@@ -722,11 +558,9 @@ static int gather(struct gatherer *g)
 {
 	struct results_release_request confirmation = {0};
 
-	g->unvisited = g->directory->entries;
 	g->directory->header.element_count = job_array_count(&g->job.range);
-	reserve_names(g);
 	int code = gather_elements(g, &confirmation);
-	const int saved = g->needs_save ? save(g) : EXIT_OK;
+	const int saved = g->rows.needs_save ? save(g) : EXIT_OK;
 
 	if (code == EXIT_OK)
 		code = saved;
@@ -752,40 +586,20 @@ void gather_mention(const struct command_line *line, struct id job)
 		     option_is_set(line, "--resume") ? "" : " with --resume");
 }
 
-static void gatherer_fini(struct gatherer *g)
-{
-	for (uint32_t i = 0; i < g->count; i++) {
-		result_lines_fini(&g->elements[i].lines);
-		buffer_fini(&g->elements[i].storage.contents);
-		buffer_fini(&g->elements[i].storage.metrics);
-		buffer_fini(&g->elements[i].storage.tree_files);
-	}
-	free(g->elements);
-	download_series_fini(&g->store.downloads);
-	table_inputs_fini(&g->input_names);
-	element_names_fini(&g->names);
-	buffer_fini(&g->header_line);
-	buffer_fini(&g->job.range_storage);
-	element_rounds_fini(&g->rounds);
-}
-
 int gather_results(const struct command_line *line, struct client *c, const char *job,
 		   struct gather_options options)
 {
 	volatile sig_atomic_t *const callers_flag = c->interrupted;
 	struct results_directory opened = {.fd = -1};
-	AUTO_BUFFER shared_storage = BUFFER_INIT(SHARED_FILES_RECORD_MAX);
 	struct gatherer g = {.c = c,
 			     .output = options.output,
 			     .is_catching_up = options.is_catching_up,
-			     .directory = options.directory ? options.directory : &opened,
-			     .header_line = BUFFER_INIT(SIZE_MAX)};
+			     .directory = options.directory ? options.directory : &opened};
 
 	g.store = (struct element_store){.directory = g.directory,
 					 .early_output = &g.early_output,
 					 .label_ranks = g.output && g.output->label_ranks,
 					 .skips_stdout = g.output && g.output->skips_stdout};
-	element_names_init(&g.names);
 	download_series_init(&g.store.downloads, c);
 	c->interrupted = prompt_catch_interrupts();
 	int code = options.directory ? EXIT_OK : gather_check_job(line, c, job);
@@ -799,18 +613,19 @@ int gather_results(const struct command_line *line, struct client *c, const char
 	download_stage_init(&g.store.downloads.stage, g.job.job);
 	if (code == EXIT_OK)
 		code = download_stage_open(&g.store.downloads.stage, ".");
-	if (code == EXIT_OK)
-		g.shared_files = shared_files_load(g.job.job, &shared_storage);
-	if (code == EXIT_OK)
+	if (code == EXIT_OK) {
+		gathered_rows_init(&g.rows, g.directory, g.job.job);
 		code = gather(&g);
+		gathered_rows_fini(&g.rows);
+	}
 	if (code != EXIT_OK && download_stage_is_open(&g.store.downloads.stage) && !g.has_all_files)
 		mention_stage(&g);
 	if (g.output)
 		g.output->is_cut = g.store.has_cut_output;
 	c->interrupted = callers_flag;
-	if (g.header_line.len > 0)
-		g.directory->header.line = BYTES("");
-	gatherer_fini(&g);
+	download_series_fini(&g.store.downloads);
+	buffer_fini(&g.job.range_storage);
+	element_rounds_fini(&g.rounds);
 	results_directory_close(&opened);
 	return code;
 }
