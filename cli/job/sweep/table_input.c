@@ -10,7 +10,7 @@
 #include "cli/base/files.h"
 #include "cli/job/sweep/file_rows.h"
 #include "cli/job/sweep/file_search.h"
-#include "cli/job/sweep/results_input.h"
+#include "cli/job/sweep/results_rows.h"
 #include "core/base/bytes_ops.h"
 #include "core/os/fd.h"
 #include "core/os/process.h"
@@ -115,8 +115,8 @@ int table_input_read(struct line_file *out, const struct table_source *source,
 	if (source->path) {
 		line_file_set_path(out, source->path);
 		code = strcmp(source->path, "-") != 0 && path_is_directory(source->path)
-			       ? results_input_read_rows(source->path, spec, source->other_uses,
-							 &table, out->own_upload)
+			       ? results_rows_read(source->path, spec, source->other_uses, &table,
+						   out->own_upload)
 			       : read_file(source->path, &table);
 	} else if (source->file_pattern) {
 		code = file_rows_read(source->file_pattern, !spec->directory[0], &table,

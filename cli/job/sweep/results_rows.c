@@ -1,0 +1,266 @@
+/* Reads the index of another command's results directory. */
+#include "cli/job/sweep/results_rows.h"
+
+#include <errno.h>
+#include <stdlib.h>
+
+#include "cli/base/fail.h"
+#include "cli/base/files.h"
+#include "cli/job/sweep/finished_results.h"
+#include "cli/job/sweep/metric_columns.h"
+#include "core/base/bytes_ops.h"
+#include "core/base/text.h"
+#include "sched/job/arrays/placeholder_check.h"
+#include "sched/proto/files/results_markers.h"
+
+#define DIRECTORY_COLUMN "directory"
+
+struct next_stage {
+	const struct results_directory *d;
+	const struct job_spec *spec;
+	const struct columns *inputs;
+	const struct metric_columns *metrics;
+	struct bytes other_uses;
+	uint32_t passed[COLUMNS_MAX], passed_count; /* the positions of the metrics that it uses */
+
+	/* The rows that lack such a metric. */
+	uint32_t lacking_count;
+	char first_lacking[ELEMENT_NAME_MAX + 1];
+	const char *first_lacked;
+};
+
+/* Columns identify a row, so a metric that the job does not use must not become one. */
+static bool uses_metric(const struct next_stage *stage, struct bytes name)
+{
+	const struct job_spec *spec = stage->spec;
+	const struct columns only = {.names = {name}, .count = 1};
+
+	if (column_name_problem(name))
+		return false;
+	return placeholder_names_column(spec, name) || columns_appear_in(&only, spec->env) ||
+	       columns_appear_in(&only, spec->exec_options.files.download) ||
+	       columns_appear_in(&only, bytes_str(spec->directory)) ||
+	       columns_appear_in(&only, stage->other_uses);
+}
+
+static bool add_header(struct next_stage *stage, struct input_table *table)
+{
+	struct columns header = *stage->inputs;
+
+	if (header.count == COLUMNS_MAX)
+		return input_table_fail(table, "more than the limit of %u columns", COLUMNS_MAX);
+	header.names[header.count++] = BYTES(DIRECTORY_COLUMN);
+	for (uint32_t i = 0; i < stage->metrics->count; i++) {
+		const struct bytes name = bytes_str(stage->metrics->names[i]);
+
+		if (!uses_metric(stage, name))
+			continue;
+		const uint32_t other = columns_find_variable(&header, name);
+
+		if (other <= stage->inputs->count) { /* an input, or DIRECTORY_COLUMN */
+			input_table_warn(
+				table,
+				"the metric `%.*s` is left out: its variable is that of {%.*s}",
+				BYTES_ARG(input_table_excerpt(name)),
+				BYTES_ARG(input_table_excerpt(header.names[other])));
+			continue;
+		}
+		if (other < header.count)
+			return input_table_fail(
+				table,
+				"the metrics {%.*s} and {%.*s} have the same variable; "
+				"use only one of them, by its placeholder",
+				BYTES_ARG(input_table_excerpt(header.names[other])),
+				BYTES_ARG(input_table_excerpt(name)));
+		if (header.count == COLUMNS_MAX)
+			return input_table_fail(table, "more than the limit of %u columns",
+						COLUMNS_MAX);
+		stage->passed[stage->passed_count++] = i;
+		header.names[header.count++] = name;
+	}
+	return input_table_add_header(table, &header);
+}
+
+/* Of LABEL:KEY. A name without a colon is all key. */
+static struct bytes split_label(struct bytes name, struct bytes *key)
+{
+	*key = name;
+	return memchr(name.data, ':', name.len) ? bytes_split(name, ':', key) : BYTES("");
+}
+
+/* If `name` is LABEL:KEY and no metric, a metric with the same label or key. Otherwise NULL. */
+static const char *find_meant_metric(const struct metric_columns *metrics, struct bytes name)
+{
+	struct bytes key, other_key;
+	const struct bytes label = split_label(name, &key);
+	const char *meant = NULL;
+
+	if (bytes_has_prefix(key, BYTES("."))) /* jq's path, or Python's format */
+		return NULL;
+	for (uint32_t i = 0; label.len > 0 && i < metrics->count; i++) {
+		const struct bytes other = bytes_str(metrics->names[i]);
+
+		if (bytes_equal(other, name))
+			return NULL;
+		if (bytes_equal(split_label(other, &other_key), label) ||
+		    bytes_equal(other_key, key))
+			meant = metrics->names[i];
+	}
+	return meant;
+}
+
+/* Whether it has no syntax other than the braces of placeholders. */
+static bool is_plain_word(struct bytes word)
+{
+	for (struct bytes before, name; placeholder_next(&word, &before, &name);)
+		if (!placeholder_is_plain_text(before) || !placeholder_is_plain_text(name))
+			return false;
+	return placeholder_is_plain_text(word);
+}
+
+/* The usual check for unknown columns leaves names with a colon to the program. */
+static bool check_labels(const struct next_stage *stage, struct bytes words,
+			 struct input_table *table)
+{
+	struct unpack u;
+
+	for (uint32_t left = words.len > 0 ? unpack_init_array(&u, words) : 0; left > 0; left--) {
+		struct bytes rest = unpack_text(&u, JOB_TEXT_MAX), before, name;
+
+		if (!is_plain_word(rest))
+			continue;
+		while (placeholder_next(&rest, &before, &name)) {
+			const char *meant = find_meant_metric(stage->metrics, name);
+
+			if (meant && columns_find(stage->inputs, name) == stage->inputs->count)
+				return input_table_fail(
+					table, "no row has `%.*s`; did you mean {%.80s}?",
+					BYTES_ARG(input_table_excerpt(name)), meant);
+		}
+	}
+	return true;
+}
+
+static void note_lacking(struct next_stage *stage, const struct results_entry *entry,
+			 uint32_t metric)
+{
+	if (stage->lacking_count++ > 0)
+		return;
+	memcpy(stage->first_lacking, entry->name, sizeof(stage->first_lacking));
+	stage->first_lacked = stage->metrics->names[metric];
+}
+
+static int report_lacking(const struct next_stage *stage)
+{
+	const char *path = stage->d->path;
+
+	if (stage->lacking_count == 0)
+		return EXIT_OK;
+	if (finished_results_are_waived(stage->d))
+		return fail(EXIT_OK,
+			    "warning: leaving out %u row(s) of %s that lack a metric, such as %s, "
+			    "which has no `%s`",
+			    stage->lacking_count, path, stage->first_lacking, stage->first_lacked);
+	return fail(EXIT_USAGE,
+		    "%u row(s) of %s lack a metric that the job uses, such as %s, which has no "
+		    "`%s`; to leave them out, delete %s/" RESULTS_IGNORE_FILE,
+		    stage->lacking_count, path, stage->first_lacking, stage->first_lacked, path);
+}
+
+static bool find_value(const struct next_stage *stage, const struct results_entry *entry,
+		       uint32_t column, struct bytes *out)
+{
+	struct metric_list list = metrics_of_entry(entry);
+	struct metric metric;
+
+	for (uint32_t position; metric_columns_next(stage->metrics, &list, &metric, &position);) {
+		*out = metric.text;
+		if (position == column)
+			return metric.kind != METRIC_NULL;
+	}
+	return false;
+}
+
+static bool add_row(struct next_stage *stage, const struct results_entry *entry,
+		    struct input_table *table)
+{
+	AUTO_TABLE_INPUTS row = {0};
+	const struct results_path in_place = results_path(stage->d->path, entry->name);
+	struct bytes *values = row.columns.values;
+
+	if (!results_table_read_inputs(entry->line, &row) ||
+	    row.columns.count != stage->inputs->count)
+		return input_table_fail(table, "the record of %s is damaged", entry->name);
+	values[row.columns.count++] =
+		bytes_str(stage->spec->directory[0] ? in_place.s : entry->name);
+	for (uint32_t i = 0; i < stage->passed_count; i++) {
+		if (!find_value(stage, entry, stage->passed[i], &values[row.columns.count++])) {
+			note_lacking(stage, entry, stage->passed[i]);
+			return true;
+		}
+	}
+	return input_table_add_row(table, values, row.columns.count);
+}
+
+static int add_rows(const struct results_directory *d, const struct job_spec *spec,
+		    struct bytes other_uses, struct input_table *table)
+{
+	AUTO_TABLE_INPUTS inputs = {0};
+	AUTO_METRIC_COLUMNS metrics;
+	struct next_stage stage = {.d = d,
+				   .spec = spec,
+				   .inputs = &inputs.columns,
+				   .metrics = &metrics,
+				   .other_uses = other_uses};
+	struct results_entry entry;
+
+	(void)results_table_read_header(d->header.line, &inputs);
+	metric_columns_init(&metrics, d->entries, &inputs.columns);
+	bool is_valid = add_header(&stage, table) && check_labels(&stage, spec->env, table);
+
+	for (uint32_t i = 0; is_valid && i < job_spec_step_count(spec); i++)
+		is_valid = check_labels(&stage, job_spec_step(spec, i).command, table);
+	for (struct bytes rest = d->entries; is_valid && results_index_next(&rest, &entry);)
+		if (finished_results_include(d, &entry))
+			is_valid = add_row(&stage, &entry, table);
+	if (!is_valid)
+		return fail(EXIT_USAGE, "%s: %s", d->path, table->error);
+	const int code = report_lacking(&stage);
+
+	if (code != EXIT_OK)
+		return code;
+	return table->lines.count > 0 ? EXIT_OK
+				      : fail(EXIT_USAGE, "no row in %s has a result", d->path);
+}
+
+int results_rows_read(const char *path, const struct job_spec *spec, struct bytes other_uses,
+		      struct input_table *table, char upload[PATH_MAX])
+{
+	const bool is_uploaded = !spec->directory[0];
+	struct results_directory d;
+
+	if (!file_exists(results_path(path, RESULTS_INDEX_FILE).s))
+		return fail(
+			EXIT_USAGE,
+			"%s is neither a table nor a directory of --results; for its files, use "
+			"--each-file",
+			path);
+	/* From an absolute path, the directory arrives under its name alone. */
+	if (is_uploaded && !realpath(path, upload))
+		return fail(EXIT_USAGE, "cannot read %s: %s", path, strerror(errno));
+	if (is_uploaded)
+		text_append(upload, PATH_MAX, "/{" DIRECTORY_COLUMN "}");
+	int code = results_directory_read(&d, path);
+
+	if (code == EXIT_OK && d.is_tree)
+		code = fail(EXIT_USAGE,
+			    "the rows of --to have no directories; for the files in %s, use "
+			    "--each-file, and for the table, --upload %s/" RESULTS_EXACT_TABLE,
+			    d.label, path);
+	if (code == EXIT_OK)
+		code = finished_results_check(&d);
+	if (code == EXIT_OK)
+		code = add_rows(&d, spec, other_uses, table);
+	results_directory_close(&d);
+	return code;
+}
