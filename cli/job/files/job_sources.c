@@ -7,8 +7,8 @@
 
 #include "cli/base/fail.h"
 #include "cli/base/files.h"
-#include "cli/client/arguments.h"
 #include "cli/job/files/job_notes.h"
+#include "cli/job/submit/submission.h"
 #include "core/base/codec.h"
 #include "core/base/text.h"
 
@@ -86,20 +86,12 @@ void job_sources_copy(struct id from, struct id to)
 int job_sources_store_lines(struct client *c, struct id job)
 {
 	AUTO_BUFFER text = BUFFER_INIT(KEPT_LINES_MAX + 1);
-	struct lines_part rest = {.first = 1};
-	int code = EXIT_OK;
+	struct id hash;
 
 	if (!job_notes_load(job, LINES_SUFFIX, &text) || !lines_text_is_valid(buffer_bytes(&text)))
 		return EXIT_OK;
-	rest.text = buffer_bytes(&text);
-	crypto_generichash(rest.hash.b, sizeof(rest.hash.b), text.data, text.len, NULL, 0);
-	while (code == EXIT_OK && rest.text.len > 0) {
-		const struct lines_part part = lines_take(&rest, LINES_PART_MAX);
-
-		code = client_call_or_fail(c, RPC_LINES_PUT, ARGUMENTS(lines_part_encode, &part),
-					   NULL);
-	}
-	return code;
+	crypto_generichash(hash.b, sizeof(hash.b), text.data, text.len, NULL, 0);
+	return submission_store_lines(c, hash, buffer_bytes(&text));
 }
 
 static bool load(struct id job, struct job_sources *out)

@@ -190,10 +190,9 @@ static int call_until_answered(struct submission *submission, struct client *c, 
 	}
 }
 
-static int store_lines(const struct submission *submission, struct client *c)
+int submission_store_lines(struct client *c, struct id hash, struct bytes text)
 {
-	const struct line_file *file = &submission->line_file;
-	struct lines_part rest = {file->lines.hash, 1, buffer_bytes(&file->text)};
+	struct lines_part rest = {hash, 1, text};
 	struct submission upload = {.method = RPC_LINES_PUT, .has_explicit_key = true};
 	struct bytes body;
 	int code = EXIT_OK;
@@ -228,7 +227,8 @@ int submission_send(struct submission *submission, struct client *c, struct id *
 	int code = prove_here(submission);
 
 	if (code == EXIT_OK)
-		code = store_lines(submission, c);
+		code = submission_store_lines(c, submission->line_file.lines.hash,
+					      buffer_bytes(&submission->line_file.text));
 	if (code == EXIT_OK)
 		code = call_until_answered(submission, c, &body);
 	c->interrupted = NULL;

@@ -34,4 +34,6 @@ int submission_encode(struct submission *submission, const struct submit_request
 /* `c` must be connected. Starts catching interrupts (cli/base/prompt.h). Prints any error and
  * returns the exit code. */
 int submission_send(struct submission *submission, struct client *c, struct id *job);
+/* Its first step: sends a sweep's rows, with the same retries. Prints any error and returns the exit code. */
+int submission_store_lines(struct client *c, struct id hash, struct bytes text);
 void submission_fini(struct submission *submission);
