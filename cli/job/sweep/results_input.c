@@ -3,6 +3,7 @@
 
 #include <dirent.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 
 #include "cli/base/fail.h"
 #include "cli/base/files.h"
@@ -141,10 +142,18 @@ static struct results_path upload_path(const char *directory, const char *given)
 	return path;
 }
 
+/* Most file systems count each directory's `..` as a link of its parent. The others report one link. */
+static bool may_have_directories(const char *path)
+{
+	struct stat st;
+
+	return stat(path, &st) == 0 && st.st_nlink != 2;
+}
+
 /* Appends the visible directories in `path`, while `budget` lasts. */
 static void list_directories(const char *path, uint32_t *budget, struct buffer *out)
 {
-	DIR *list = opendir(path);
+	DIR *list = may_have_directories(path) ? opendir(path) : NULL;
 
 	if (!list)
 		return;
