@@ -25,6 +25,7 @@
 /* Those that the same command would only meet again. */
 struct failure_causes {
 	bool lacks_memory, lacks_time, lacks_program;
+	bool has_other_than_program;
 	bool lacks_output;
 	uint32_t index_lacking_output; /* the first */
 };
@@ -149,6 +150,7 @@ static bool handle_status(void *context, uint32_t item, const struct rpc_respons
 	collector->causes->lacks_memory |= status.end_reason == END_REASON_OUT_OF_MEMORY;
 	collector->causes->lacks_time |= status.end_reason == END_REASON_TIMEOUT;
 	collector->causes->lacks_program |= status.exit_code == EXIT_NOT_FOUND_BY_SHELL;
+	collector->causes->has_other_than_program |= status.exit_code != EXIT_NOT_FOUND_BY_SHELL;
 	return true;
 }
 
@@ -197,10 +199,13 @@ static void print_group(struct client *c, struct id array, const struct failure_
 		const struct element_failure *example = group->examples[i];
 		const struct values_text values =
 			describe_values(c, element_name(array, example->index).s);
+		const char *error = example->error.s;
 
-		if (values.s[0] || example->error.s[0])
+		if (i > 0 && error[0] && strcmp(error, group->examples[i - 1]->error.s) == 0)
+			error = "the same";
+		if (values.s[0] || error[0])
 			fprintf(stderr, "    %u%s%s%s\n", example->index, values.s,
-				example->error.s[0] ? ": " : "", example->error.s);
+				error[0] ? ": " : "", error);
 	}
 }
 
@@ -242,7 +247,9 @@ static void print_commands(struct id array, bool has_upload, const char *results
 	const struct id_text id = id_text(array);
 	const bool needs_limits = causes.lacks_memory || causes.lacks_time;
 	const bool replaces_files = has_upload && !job_sources_have_row_uploads(array);
-	const bool can_rerun = needs_limits || replaces_files || (results && !has_upload);
+	const bool would_fail_alike = causes.lacks_program && !causes.has_other_than_program;
+	const bool can_rerun =
+		needs_limits || replaces_files || (results && !has_upload && !would_fail_alike);
 	char limits[sizeof(" --memory SIZE --timeout DURATION")];
 
 	snprintf(limits, sizeof(limits), "%s%s", causes.lacks_memory ? " --memory SIZE" : "",
@@ -254,9 +261,9 @@ static void print_commands(struct id array, bool has_upload, const char *results
 			"files: witan job fetch %.8s.%u PATH\n",
 			id.s, causes.index_lacking_output);
 	if (causes.lacks_program)
-		fprintf(stderr,
-			"witan: a program that is not found needs --upload, or its directory in "
-			"--env PATH\n");
+		fprintf(stderr, "witan: a program was not found; correct its name, send it with "
+				"--upload, or "
+				"add its directory to --env PATH, and submit the job again\n");
 	if (resume != RESUME_NOT_ADVISED)
 		fprintf(stderr, "witan: after any correction%s%s, repeat this command%s\n",
 			needs_limits ? ", such as a higher" : "", limits,
@@ -267,7 +274,7 @@ static void print_commands(struct id array, bool has_upload, const char *results
 			"`--earlier-rows repeat`, or `keep`\n");
 	if (resume == RESUME_REPEAT)
 		return;
-	if (!needs_limits && (has_upload || !results))
+	if (!needs_limits && !would_fail_alike && (has_upload || !results))
 		fprintf(stderr, "witan: to run them again%s: witan job retry %.8s\n",
 			has_upload ? " with the stored files" : "", id.s);
 	if (!can_rerun)
