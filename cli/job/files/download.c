@@ -14,6 +14,7 @@
 #include "cli/job/files/packing_plan.h"
 #include "cli/job/files/stage_delivery.h"
 #include "cli/job/files/transfer_meter.h"
+#include "cli/job/job_detail.h"
 #include "core/base/bytes_ops.h"
 #include "core/base/minmax.h"
 #include "core/base/must.h"
@@ -57,6 +58,7 @@ struct downloader {
 	struct result_merger *merger; /* NULL if there is one archive */
 	struct result_origin origin;  /* of the current archive */
 	bool is_failed;               /* its job or element has not succeeded */
+	bool has_any_failure;         /* that was so for any archive */
 	bool is_marked_failed;        /* what the unpacker has been told */
 	bool lacks_files;             /* a loss has been found that fails the download */
 	bool may_lack_versions;       /* of files that several archives have */
@@ -416,6 +418,7 @@ static int copy_source(struct downloader *d, const struct results_page *page, ui
 	d->has_missed_output |= reader.source.job_end_reason == END_REASON_MISSING_OUTPUT;
 	d->is_failed = d->packed || reader.source.job_has_failed ||
 		       has_failed_source(page, reader.source.attempt.job);
+	d->has_any_failure = d->has_any_failure || d->is_failed;
 	const int code = copy_archive(d, &reader);
 
 	/* The last entries were not scanned if their delivery failed. */
@@ -613,6 +616,25 @@ static void mention_directory(const struct downloader *d)
 		     job);
 }
 
+/* The pages do not tell a cancelled element from one that has failed. */
+static void mention_cancelled(const struct downloader *d)
+{
+	AUTO_JOB_DETAIL array = {0};
+
+	if (!d->is_array || !d->has_any_failure ||
+	    job_detail_read(d->c, d->confirmation.prefix, &array) != EXIT_OK)
+		return;
+	const uint64_t count = job_detail_cell(&array, JOB_COLUMN_ARRAY_FAILED).number -
+			       job_detail_cell(&array, JOB_COLUMN_ARRAY_ERRORED).number;
+
+	if (count > 0)
+		fail(EXIT_OK,
+		     "warning: %" PRIu64
+		     " of the array's elements were cancelled, so their files may be "
+		     "missing or incomplete",
+		     count);
+}
+
 /* `d` has only its client, its directory and its options. */
 static int download_merged(struct downloader *d, const char *job)
 {
@@ -649,6 +671,8 @@ static int download_merged(struct downloader *d, const char *job)
 	archive_fetcher_fini(&fetcher);
 	d->fetcher = NULL;
 	d->staged.stage = NULL;
+	if (code != EXIT_INTERRUPTED && c->fd >= 0)
+		mention_cancelled(d);
 	if (code != EXIT_INTERRUPTED)
 		mention_directory(d);
 	if (!d->is_complete || d->confirmation.receipt == 0)

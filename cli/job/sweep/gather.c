@@ -491,6 +491,23 @@ static void mention_failed_files(const struct gatherer *g)
 	}
 }
 
+/* Those with a gap are reported with it. */
+static void mention_cancelled(const struct gatherer *g)
+{
+	const struct gathered_row *first = NULL;
+	uint32_t count = 0;
+
+	for (const struct gathered_row *e = g->rows.items; e < g->rows.items + g->rows.count; e++)
+		if (e->is_cancelled && e->gap == GAP_NONE && count++ == 0)
+			first = e;
+	if (first)
+		fail(EXIT_OK,
+		     "warning: %u of %u elements (first index %u) were cancelled, and have no "
+		     "complete "
+		     "result; to run them, repeat `witan run` with --results and --resume",
+		     count, g->rows.count, first->entry.index);
+}
+
 static int finish(struct gatherer *g, const struct results_release_request *confirmation)
 {
 	struct results_gaps gaps = {.is_cancelled = g->is_cancelled};
@@ -523,6 +540,8 @@ static int finish(struct gatherer *g, const struct results_release_request *conf
 		array_reading_finish(&g->rounds);
 	if (g->is_catching_up)
 		return code;
+	if (!g->output) /* otherwise the job's outcome follows */
+		mention_cancelled(g);
 	if (gaps.may_lack_versions)
 		download_warn_unconfirmed(confirmation->prefix, "");
 	if (code == EXIT_OK)
