@@ -426,6 +426,10 @@ bench-schedule:
 bench-growth:
 	@$(MAKE) --no-print-directory MODE=release all
 	test/bench/growth build/release/witan $(OPERATIONS)
+.PHONY: bench-interfaces
+bench-interfaces:
+	@$(MAKE) --no-print-directory MODE=release all
+	test/bench/interfaces/run build/release/witan $(OPTIONS)
 .PHONY: bench-files
 bench-files:
 	@$(MAKE) --no-print-directory MODE=release all build/release/sim
@@ -550,6 +554,7 @@ help:
 	@echo 'make bench-sessions compare keystroke echo and port forwarding with OpenSSH (root): ROUNDS= MIB='
 	@echo 'make bench-images compare the start of a cached image with runc, and pulls with Podman (root): ROUNDS='
 	@echo 'make bench-holders compare the move of a job with --always with etcd, Consul and keepalived (root): ROUNDS='
+	@echo 'make bench-interfaces find the commands, routes and Python calls whose cost outgrows their answer (root): OPTIONS='
 	@echo 'make bench-gossip benchmark membership against serf, if installed (root)'
 	@echo 'make lab          test real processes in network namespaces (root): LAB=name; see test/INDEX.md'
 	@echo 'make fuzz T=60    fuzz every decoder for T seconds each'
