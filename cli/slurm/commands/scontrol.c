@@ -19,6 +19,7 @@
 
 const struct slurm_option scontrol_options[] = {
 	{"oneliner", .letter = 'o'},
+	{"all", 'a', .has_no_effect = true},
 	{"details", 'd', .has_no_effect = true},
 	{0},
 };

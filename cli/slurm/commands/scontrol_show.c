@@ -96,11 +96,14 @@ static const char *resources_text(uint64_t cpus, uint64_t memory_mib, uint32_t n
 static void print_node(const struct slurm_node_info *node, const struct words *partitions,
 		       bool one_line)
 {
+	const char *features = node->features ? node->features : "(null)";
 	struct words lines = {0};
 
 	words_add(&lines, slurm_printf("NodeName=%s", node->name));
 	words_add(&lines, slurm_printf("CPUAlloc=%" PRIu64 " CPUEfctv=%" PRIu64 " CPUTot=%" PRIu64,
 				       node->cpus_used, node->cpus, node->cpus));
+	words_add(&lines, slurm_printf("AvailableFeatures=%s", features));
+	words_add(&lines, slurm_printf("ActiveFeatures=%s", features));
 	words_add(&lines, slurm_printf("Gres=%s", slurm_node_gres(node)));
 	words_add(&lines, slurm_printf("NodeAddr=%s NodeHostName=%s", node->address, node->name));
 	words_add(&lines, slurm_printf("RealMemory=%" PRIu64 " AllocMem=%" PRIu64, node->memory_mib,
@@ -136,6 +139,7 @@ static int show_nodes(const char *list, bool one_line)
 	else if (!slurm_parse_hosts(list, &names) || names.count == 0)
 		return slurm_fail("`%s` is not a list of nodes", list);
 	slurm_reservations_mark_nodes(&nodes);
+	slurm_nodes_add_features(&nodes);
 	if (names.count == 0)
 		puts("No nodes in the system");
 	for (uint32_t p = 0; p < partitions.count; p++)

@@ -11,6 +11,9 @@
 #include "cli/slurm/listings/node_problems.h"
 #include "cli/slurm/listings/time_format.h"
 #include "cli/slurm/options/request.h"
+#include "core/base/bytes_ops.h"
+#include "core/proto/node_columns.h"
+#include "core/proto/node_rpc.h"
 #include "sched/api/drain_columns.h"
 #include "sched/api/groups.h"
 #include "sched/api/worker_columns.h"
@@ -197,6 +200,40 @@ struct slurm_nodes slurm_nodes_read_drains(bool with_removed)
 	qsort(all.items, all.count, sizeof(*all.items), compare_names);
 	slurm_nodes_add_problems(&all);
 	return all;
+}
+
+static const char *read_features(const struct table *members, uint32_t row)
+{
+	struct listing_cell labels = column_read(members, row, &member_columns[MEMBER_LABELS]),
+			    label;
+	struct words features = {0};
+
+	while (listing_list_next(&labels, &label)) {
+		struct bytes value;
+		const struct bytes name = bytes_split(label.text, '=', &value);
+
+		if (bytes_equal(value, BYTES("yes")))
+			words_add(&features, slurm_copy(name));
+	}
+	return features.count > 0 ? words_join(&features, ",") : NULL;
+}
+
+void slurm_nodes_add_features(const struct slurm_nodes *nodes)
+{
+	const struct members_request request = {.view = VIEW_ALL};
+	AUTO_TABLE members = {0};
+
+	slurm_read_pages(&(struct pages){.method = RPC_MEMBERS,
+					 .arguments = ARGUMENTS(members_request_encode, &request)},
+			 &members);
+	for (uint32_t row = 0; row < members.row_count; row++) {
+		const char *features = read_features(&members, row);
+		const char *id = slurm_cell_text(&members, row, &member_columns[MEMBER_ID]);
+
+		for (uint32_t i = 0; features && i < nodes->count; i++)
+			if (strcmp(nodes->items[i].id, id) == 0)
+				nodes->items[i].features = features;
+	}
 }
 
 const struct slurm_node_info *slurm_nodes_find(const struct slurm_nodes *nodes, const char *name)

@@ -27,6 +27,7 @@ struct slurm_node_info {
 	enum slurm_node_state state;
 	struct slurm_drain drain; /* from slurm_nodes_read_drains() */
 	const char *reservation;  /* an active one, or NULL; from slurm_reservations_mark_nodes() */
+	const char *features;     /* NULL if it has none; from slurm_nodes_add_features() */
 	bool is_responding, is_full;
 	bool has_problem; /* from slurm_nodes_read_drains() */
 	uint64_t cpus, cpus_used, memory_mib, memory_used_mib;
@@ -42,6 +43,8 @@ struct slurm_nodes {
 struct slurm_nodes slurm_nodes_read(void);
 /* The same with their drains and problems, and optionally with the removed machines that are still drained. */
 struct slurm_nodes slurm_nodes_read_drains(bool with_removed);
+/* A node has the feature `a` if it has the label `a=yes`. */
+void slurm_nodes_add_features(const struct slurm_nodes *nodes);
 /* NULL if there is none of that name. */
 const struct slurm_node_info *slurm_nodes_find(const struct slurm_nodes *nodes, const char *name);
 struct words slurm_nodes_names(const struct slurm_nodes *nodes);
