@@ -10,6 +10,7 @@
 #include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "core/base/text.h"
+#include "sched/api/job_columns.h"
 
 #define DEFAULT_TIMEOUT_MS 10000
 /* A row repeats parts of its record, and all records together fit in STATE_MAX. */
@@ -46,6 +47,14 @@ int pages_next(struct pages *pages, struct client *c, struct table *page)
 		return code;
 	if (table_decode(body, page) != OK)
 		return client_fail(c, EXIT_ERROR, "cannot decode the listing that the node sent");
+	if (pages->needs_job_selections &&
+	    !table_has_column(page, job_columns[JOB_COLUMN_OF_SELECTIONS].name)) {
+		table_fini(page);
+		c->error_kind = RPC_ERROR_UNSUPPORTED;
+		return client_fail(c, EXIT_USAGE,
+				   "the director runs an older version, which cannot list jobs by "
+				   "their ids; use `witan job show` for each");
+	}
 	if (pages->member_filter)
 		member_filter_apply(pages->member_filter, page);
 	snprintf(pages->query.cursor, sizeof(pages->query.cursor), "%.*s", BYTES_ARG(page->next));

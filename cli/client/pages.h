@@ -13,7 +13,9 @@ struct pages {
 	struct listing_query query;
 	const struct member_filter *member_filter; /* for RPC_MEMBERS; may be NULL */
 	uint32_t max_rows;                         /* 0 for all */
-	int timeout_ms;                            /* for each page; 0 for the default */
+	/* UPGRADE_FROM(0.6.0): remove this. The request has members that its director ignores. */
+	bool needs_job_selections;
+	int timeout_ms; /* for each page; 0 for the default */
 
 	uint32_t row_count;
 	bool done;

@@ -1,5 +1,6 @@
 /* `witan jobs`: the job listing. */
 #include <stdio.h>
+#include <string.h>
 
 #include "cli/client/arguments.h"
 #include "cli/cmd/commands.h"
@@ -87,28 +88,50 @@ static int show_unfiltered(struct command_context *ctx, struct pages *pages)
 static bool selects_ended_jobs(const struct command_line *line)
 {
 	return option_is_set(line, "--all") || option_is_set(line, "--failed") ||
-	       option_is_set(line, "--state") || option_is_set(line, "--results");
+	       option_is_set(line, "--state") || option_is_set(line, "--results") ||
+	       line->argument_count > 0;
+}
+
+/* Prints any error and returns the exit code. */
+static int join_ids(const struct command_line *line, struct buffer *out)
+{
+	for (uint32_t i = 0; i < line->argument_count; i++) {
+		const char *id = line->arguments[i];
+
+		if (!id[0] || strchr(id, ','))
+			return fail(EXIT_USAGE, "`%.64s` is not a job id", id);
+		if ((i > 0 && buffer_append(out, BYTES(",")) != OK) ||
+		    buffer_append(out, bytes_str(id)) != OK)
+			return fail(EXIT_USAGE, "too many ids: together they can have %u KiB",
+				    JOB_LIST_JOBS_SIZE_MAX / 1024);
+	}
+	return EXIT_OK;
 }
 
 static int run_jobs(struct command_context *ctx)
 {
-	const struct job_list_request request = {.all = option_is_set(ctx->line, "--all"),
-						 .failed_only =
-							 option_is_set(ctx->line, "--failed"),
-						 .all_elements = true,
-						 .limit = JOB_LISTING_ROWS_MAX};
+	const bool has_ids = ctx->line->argument_count > 0;
+	struct job_list_request request = {.all = has_ids || option_is_set(ctx->line, "--all"),
+					   .failed_only = option_is_set(ctx->line, "--failed"),
+					   .all_elements = true,
+					   .limit = JOB_LISTING_ROWS_MAX};
 	const bool is_single_table =
 		output_format_is_table(ctx->format) && !option_is_set(ctx->line, "--watch");
 	struct pages pages = {.method = RPC_JOBS,
-			      .max_rows = is_single_table ? JOB_LISTING_ROWS_MAX : 0};
+			      .max_rows = is_single_table ? JOB_LISTING_ROWS_MAX : 0,
+			      .needs_job_selections = has_ids};
+	AUTO_BUFFER ids = BUFFER_INIT(JOB_LIST_JOBS_SIZE_MAX);
 	int code = job_filter_parse(ctx, &pages);
 
+	if (code == EXIT_OK)
+		code = join_ids(ctx->line, &ids);
 	if (code != EXIT_OK)
 		return code;
+	request.jobs = buffer_bytes(&ids);
 	pages.query.uses_result_quota = option_is_set(ctx->line, "--results");
 	pages.arguments = ARGUMENTS(job_list_request_encode, &request);
-	if (!option_is_set(ctx->line, "--watch") && !option_is_set(ctx->line, "--limit") &&
-	    !listing_query_has_filter(&pages.query))
+	if (!has_ids && !option_is_set(ctx->line, "--watch") &&
+	    !option_is_set(ctx->line, "--limit") && !listing_query_has_filter(&pages.query))
 		return show_unfiltered(ctx, &pages);
 	code = command_show_pages(ctx, &pages, 0);
 	if (code == EXIT_OK && is_single_table && pages.row_count == 0 && command_screen(ctx) &&
@@ -124,6 +147,11 @@ const struct command jobs_command = {
 		       "newest submission does. A table stops at 1000 jobs unless "
 		       "--limit is given; the other formats list all.\n"
 		       "The states are " STATE_NAMES ".",
+	.arguments = {{.name = "ID",
+		       .help = "List only these jobs, in this order, also if they have ended",
+		       .max_count = UNLIMITED,
+		       .kind = VALUE_JOB,
+		       .optional = true}},
 	.options = {job_list_options, history_filter_options, watch_options, output_options},
 	.examples = {"witan jobs", "witan jobs --failed -o name",
 		     "witan jobs --all --name backup --since 2d"},

@@ -19,10 +19,13 @@
 #include "cli/client/target.h"
 #include "cli/slurm/runtime/protocol.h"
 #include "core/base/bytes_ops.h"
+#include "core/base/must.h"
 #include "core/os/fd.h"
 #include "sched/api/column_reader.h"
 #include "sched/job/spec/spec.h"
 #include "sched/proto/exec/job_token.h"
+
+#define USER_CACHE_SIZE 251u
 
 static struct config config;
 
@@ -215,6 +218,12 @@ bool slurm_response_table(struct rpc_response response, struct table *out)
 	return true;
 }
 
+[[noreturn]] static void exit_after_error(const struct client *c, int code)
+{
+	slurm_exit_after(
+		&(struct rpc_response){.code = (uint8_t)code, .error = bytes_str(c->error)});
+}
+
 void slurm_read_pages(const struct pages *request, struct table *out)
 {
 	struct retry retry = retry_within(RETRY_REQUEST, SLURM_RETRY_MS);
@@ -231,9 +240,27 @@ void slurm_read_pages(const struct pages *request, struct table *out)
 			code = pages_read_all(&pages, c, &listing);
 	} while (client_is_retryable(code) && retry_wait(&retry));
 	if (code != EXIT_OK)
-		slurm_exit_after(&(struct rpc_response){.code = (uint8_t)code,
-							.error = bytes_str(c->error)});
+		exit_after_error(c, code);
 	decode_table(keep(listing), out);
+}
+
+bool slurm_read_page(struct pages *pages, struct table *out)
+{
+	struct retry retry = retry_within(RETRY_REQUEST, SLURM_RETRY_MS);
+	struct client *c = slurm_client();
+	int code;
+
+	pages->timeout_ms = SLURM_RETRY_MS / 2;
+	do {
+		c->error_kind = RPC_ERROR_OTHER;
+		code = ensure_connected(c);
+		if (code == EXIT_OK)
+			code = pages_next(pages, c, out);
+	} while (client_is_retryable(code) && retry_wait(&retry));
+	if (code != EXIT_OK && c->error_kind != RPC_ERROR_NOT_FOUND &&
+	    c->error_kind != RPC_ERROR_UNSUPPORTED)
+		exit_after_error(c, code);
+	return code == EXIT_OK;
 }
 
 const char *slurm_cell_text(const struct table *table, uint32_t row, const struct column *column)
@@ -250,7 +277,12 @@ uint64_t slurm_cell_number(const struct table *table, uint32_t row, const struct
 
 uint32_t slurm_cell_gpus(const struct table *table, uint32_t row, const struct column *column)
 {
-	struct listing_cell resources = column_read(table, row, column), item;
+	return slurm_gpus_of(column_read(table, row, column));
+}
+
+uint32_t slurm_gpus_of(struct listing_cell resources)
+{
+	struct listing_cell item;
 	uint32_t gpus = 0;
 
 	while (listing_list_next(&resources, &item))
@@ -259,18 +291,23 @@ uint32_t slurm_cell_gpus(const struct table *table, uint32_t row, const struct c
 	return gpus;
 }
 
+/* A listing asks for the same few many times. */
 const char *slurm_user_name(uint32_t uid)
 {
-	static const char *name; /* a listing asks for the same one many times */
-	static uint32_t named_uid;
+	static struct cached_name {
+		char *name;
+		uint32_t uid;
+	} cache[USER_CACHE_SIZE];
+	struct cached_name *slot = &cache[uid % USER_CACHE_SIZE];
 
-	if (!name || uid != named_uid) {
+	if (!slot->name || slot->uid != uid) {
 		const struct passwd *user = getpwuid(uid);
 
-		name = user ? slurm_printf("%s", user->pw_name) : slurm_decimal(uid);
-		named_uid = uid;
+		free(slot->name);
+		slot->name = must_strdup(user ? user->pw_name : slurm_decimal(uid));
+		slot->uid = uid;
 	}
-	return name;
+	return slurm_copy(bytes_str(slot->name));
 }
 
 void slurm_read_caller(struct principal *out)

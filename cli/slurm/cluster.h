@@ -20,11 +20,15 @@ void slurm_try_each(const struct pipeline *requests);
 bool slurm_read_table(enum rpc_method method, struct bytes arguments, struct table *out);
 bool slurm_response_table(struct rpc_response response, struct table *out);
 void slurm_read_pages(const struct pages *request, struct table *out);
+/* The next page, which borrows from the client until the next request. Returns false if the client's
+ * `error_kind` is RPC_ERROR_NOT_FOUND or RPC_ERROR_UNSUPPORTED. */
+bool slurm_read_page(struct pages *pages, struct table *out);
 
 /* Cells that are nil give "" or 0. */
 const char *slurm_cell_text(const struct table *table, uint32_t row, const struct column *column);
 uint64_t slurm_cell_number(const struct table *table, uint32_t row, const struct column *column);
 uint32_t slurm_cell_gpus(const struct table *table, uint32_t row, const struct column *column);
+uint32_t slurm_gpus_of(struct listing_cell resources);
 
 void slurm_read_caller(struct principal *out);
 /* slurm_select_user() ends the program if the name does not fit. */

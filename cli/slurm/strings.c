@@ -54,9 +54,14 @@ const char *slurm_decimal(uint64_t number)
 	return slurm_printf("%" PRIu64, number);
 }
 
-void slurm_strings_free(void)
+size_t slurm_strings_mark(void)
 {
-	while (pool_count > 0)
+	return pool_count;
+}
+
+void slurm_strings_release(size_t mark)
+{
+	while (pool_count > mark)
 		free(pool[--pool_count]);
 }
 

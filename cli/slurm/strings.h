@@ -1,4 +1,4 @@
-/* Strings and lists of them that last until the program exits, and error messages. */
+/* Strings and lists of them that last until they are released together, and error messages. */
 #pragma once
 
 #include <stdint.h>
@@ -17,8 +17,9 @@ char *slurm_copy(struct bytes text);
 const char *slurm_decimal(uint64_t number);
 /* What is between the two `brackets` if they enclose the text, and otherwise `text` itself. */
 const char *slurm_without_brackets(const char *text, const char *brackets);
-/* Free everything from this module. */
-void slurm_strings_free(void);
+/* The second frees everything from this module since the first returned `mark`; with 0, all of it. */
+size_t slurm_strings_mark(void);
+void slurm_strings_release(size_t mark);
 
 void words_add(struct words *words, const char *word);
 /* Empty items are skipped. `text` may be NULL. */

@@ -24,6 +24,7 @@ const struct column step_columns[] = {STEP_COLUMNS(COLUMN_ENTRY)};
 			   JOB_COLUMN_ENDED, JOB_COLUMN_LINE)
 
 const struct column_view job_list_view = {LIST_VIEW};
+const struct column_view job_list_expanded_view = {LIST_VIEW};
 const struct column_view job_list_with_arrays_view = {
 	LIST_VIEW, .also_in_table = &job_columns[JOB_COLUMN_ARRAY]};
 const struct column_view job_list_with_values_view = {

@@ -191,6 +191,10 @@
 	X(JOB_COLUMN_PAUSED, BOOL, "SCHEDULING PAUSED", IN_BOTH(IN_CLIENT), NO_API)                \
 	X(JOB_COLUMN_WAIT_CAUSE, TEXT, "WAIT CAUSE", IN_BOTH(IN_CLIENT), NO_API)                   \
 	X(JOB_COLUMN_RAN_UNTIL, TIME, "RAN UNTIL", IN_BOTH(IN_CLIENT), NO_API)                     \
+	X(JOB_COLUMN_ARRAY_NUMBER, NUMBER, "ARRAY NUMBER", IN_CLIENT, NO_API)                      \
+	X(JOB_COLUMN_UNEVEN_INDEXES, TEXT, "UNEVEN INDEXES", IN_CLIENT, NO_API)                    \
+	X(JOB_COLUMN_REST_CANCELLED, BOOL, "REST CANCELLED", IN_CLIENT, NO_API)                    \
+	X(JOB_COLUMN_STEP_WORKERS, TEXTS, "STEP WORKERS", IN_CLIENT, NO_API)                       \
 	X(JOB_COLUMN_NAME_TEXT, TEXT, "NAME", IN_BOTH(IN_TABLE), NO_API)                           \
 	X(JOB_COLUMN_STATE_TEXT, TEXT, "STATE", IN_BOTH(IN_TABLE), NO_API)                         \
 	X(JOB_COLUMN_AGE, DURATION, "AGE", IN_TABLE, NO_API)                                       \
@@ -238,3 +242,9 @@ extern const struct column job_columns[], step_columns[];
 extern const struct column_view job_list_view, job_detail_view, step_list_view;
 extern const struct column_view job_list_with_arrays_view; /* ARRAY is in the default table */
 extern const struct column_view job_list_with_values_view; /* VALUES is */
+/* For `expands_arrays`. Only this one fills UNEVEN INDEXES and STEP WORKERS, which can be long. */
+extern const struct column_view job_list_expanded_view;
+
+/* UPGRADE_FROM(0.6.0): remove this. Its director ignores job_list_request from `expands_arrays` on,
+ * and has no such column. */
+#define JOB_COLUMN_OF_SELECTIONS JOB_COLUMN_ARRAY_NUMBER

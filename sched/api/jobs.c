@@ -93,7 +93,15 @@ CODEC(job_list_request,
       FIELD_BOOL(all),
       FIELD_U32(limit),
       FIELDS_OPTIONAL(FIELD_BOOL(failed_only)),
-      FIELDS_IF_SET(FIELD_BOOL(all_elements), FIELD_BOOL(for_action)));
+      /* These groups have several fields, so that a query cannot pass for one of them. */
+      FIELDS_IF_SET(FIELD_BOOL(all_elements), FIELD_BOOL(for_action)),
+      FIELDS_IF_SET(FIELD_BOOL(expands_arrays),
+		    FIELD_TEXT(jobs, JOB_LIST_JOBS_SIZE_MAX),
+		    FIELD_BOOL(skips_unknown),
+		    FIELD_TEXT(titles, JOB_LIST_FILTER_SIZE_MAX),
+		    FIELD_TEXT(groups, JOB_LIST_FILTER_SIZE_MAX),
+		    FIELD_TEXT(users, JOB_LIST_FILTER_SIZE_MAX),
+		    FIELD_U64(ended_since_us)));
 
 CODEC(job_wait_request,
       FIELD_STR(prefix),

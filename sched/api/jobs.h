@@ -98,7 +98,10 @@ uint32_t job_action_default_states(enum job_action action);
 /* Whether a refusal only says that the job has ended or gone since it was selected. */
 bool job_action_was_needless(enum job_action action, const struct rpc_response *response);
 
-/* --- RPC_JOBS: [all, limit, failed_only] -> listing --- */
+/* --- RPC_JOBS: job_list_request -> listing --- */
+
+#define JOB_LIST_JOBS_SIZE_MAX   (FRAME_MAX / 8)
+#define JOB_LIST_FILTER_SIZE_MAX 4096u
 
 struct job_list_request {
 	bool all; /* include ended jobs */
@@ -107,6 +110,24 @@ struct job_list_request {
 	/* An array's elements include those without a record, of which there can be millions. */
 	bool all_elements;
 	bool for_action; /* a job that is being preempted also matches its earlier state */
+
+	/* The other members apply to a request with a query. The lists have commas between their
+	 * items, and an empty one selects all jobs. They borrow from the request. */
+
+	/* The oldest job comes first, and each array is followed by its elements that have a record,
+	 * by index. The filters select arrays as a whole, except for the states:
+	 * - With a state of ended jobs, all elements follow.
+	 * - With only states of assigned jobs, the elements in them come without their array.
+	 * - Otherwise those in the states follow, and any from JOB_COLUMN_ARRAY_NEXT on. */
+	bool expands_arrays;
+	struct bytes jobs; /* list these, in this order; an unknown one is RPC_ERROR_NOT_FOUND */
+	/* Leave out unknown jobs instead, and all but nNUMBER and nNUMBER.INDEX. The director does
+	 * not confirm that it still leads, so set this only after it has refused the request. */
+	bool skips_unknown;
+	struct bytes titles;     /* see job_title(); in any case */
+	struct bytes groups;     /* in any case; an empty item selects the jobs without a group */
+	struct bytes users;      /* each as in struct listing_query */
+	uint64_t ended_since_us; /* leave out the jobs that have ended earlier */
 };
 
 MUST_USE enum err job_list_request_encode(const struct job_list_request *request,

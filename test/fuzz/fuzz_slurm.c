@@ -118,6 +118,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	check_value(slurm_copy(input));
 	check_messages(input);
 	check_pmi(input);
-	slurm_strings_free();
+	slurm_strings_release(0);
 	return 0;
 }

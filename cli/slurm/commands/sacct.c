@@ -91,6 +91,14 @@ struct period {
 	uint64_t start_us, end_us;
 };
 
+struct report {
+	const struct slurm_options *options;
+	struct slurm_format format;
+	struct period period;
+	uint32_t states; /* 0 for all */
+	bool has_begun;
+};
+
 static const char *selected_format(const struct slurm_options *options)
 {
 	const char *format = slurm_option(options, "format");
@@ -216,7 +224,7 @@ static bool differs_from_slurm(const struct slurm_options *options, uint32_t sta
 		return selects_present_state(options) && (states & SLURM_ACTIVE_STATES);
 	if (!selects_present_state(options))
 		return !has_start;
-	return has_start || (states & SLURM_ALL_STATES & ~SLURM_ACTIVE_STATES);
+	return has_start || (states & SLURM_ENDED_STATES);
 }
 
 /* A bit for each state that the job had at some time in the period. */
@@ -242,13 +250,52 @@ static void print_field_names(void)
 			puts(field->name);
 }
 
+/* Not before the director has answered, so that a failure prints no header. */
+static void begin_report(struct report *report)
+{
+	if (!report->has_begun)
+		query_begin_report(report->options, &report->format,
+				   slurm_option(report->options, "delimiter"));
+	report->has_begun = true;
+}
+
+static void print_job(void *context, const struct slurm_job *job)
+{
+	struct report *report = context;
+
+	begin_report(report);
+	if (states_between(job, report->period.start_us, report->period.end_us) &
+	    (report->states ? report->states : ~0u))
+		job_fields_print(&report->format, job, STYLE_SACCT);
+}
+
+static void warn_of_partial_arrays(const struct slurm_jobs *jobs)
+{
+	struct words numbers = {0};
+
+	for (uint32_t i = 0; i < MIN(jobs->partial.count, SLURM_PARTIAL_ARRAYS_NAMED); i++)
+		words_add(&numbers, slurm_decimal(jobs->partial.numbers[i]));
+	if (numbers.count < jobs->partial.count)
+		words_add(&numbers,
+			  slurm_printf("and %u more", jobs->partial.count - numbers.count));
+	if (numbers.count > 0)
+		fail(0,
+		     "warning: this listing is incomplete: %s of the elements of %s %s have left "
+		     "the "
+		     "history; `witan job show n%u` counts all elements by outcome",
+		     slurm_decimal(jobs->partial.element_count),
+		     numbers.count == 1 ? "the array" : "the arrays", words_join(&numbers, ", "),
+		     jobs->partial.numbers[0]);
+}
+
 int sacct_run(struct slurm_options *options)
 {
 	const char *state_list = list_option(options, "state");
 	/* Unlike the other filters, an empty one selects all jobs. */
 	const uint32_t states = state_list && state_list[0] ? slurm_states_parse(state_list) : 0;
-	struct slurm_format format = {0};
-	const char *error = slurm_format_parse_report(fields, selected_format(options), &format);
+	struct report report = {.options = options, .states = states};
+	const char *error =
+		slurm_format_parse_report(fields, selected_format(options), &report.format);
 
 	if (slurm_option(options, "helpformat")) {
 		print_field_names();
@@ -270,15 +317,15 @@ int sacct_run(struct slurm_options *options)
 		fail(0,
 		     "warning: --state may select other jobs than in Slurm; give both --starttime "
 		     "and --endtime");
-	const struct period period = read_period(options);
-
-	(void)slurm_jobs_read(&jobs);
+	report.period = read_period(options);
+	jobs.ended_since_us = report.period.start_us;
+	if (report.period.end_us != UINT64_MAX)
+		jobs.submitted_until_us = report.period.end_us + 1;
+	(void)slurm_jobs_visit(&jobs, print_job, &report);
+	begin_report(&report);
+	(void)fflush(stdout); /* so that the warnings come last, where a person sees them */
 	if (!slurm_option(options, "jobs"))
-		pages_warn_of_history(jobs.history_start_us, period.start_us);
-	query_begin_report(options, &format, slurm_option(options, "delimiter"));
-	for (uint32_t i = 0; i < jobs.count; i++)
-		if (states_between(jobs.items[i], period.start_us, period.end_us) &
-		    (states ? states : ~0u))
-			job_fields_print(&format, jobs.items[i], STYLE_SACCT);
+		pages_warn_of_history(jobs.history_start_us, report.period.start_us);
+	warn_of_partial_arrays(&jobs);
 	return 0;
 }

@@ -11,6 +11,7 @@
 #include "cli/slurm/commands.h"
 #include "cli/slurm/listings/jobs.h"
 #include "cli/slurm/options/query_options.h"
+#include "core/base/bytes_ops.h"
 
 #define SUPPORTED "only `list user NAME format=account` is; see `witan user` and `witan limit`"
 
@@ -72,6 +73,20 @@ static bool read_argument(const char *word, struct listing *out)
 	return true;
 }
 
+/* `context` is a buffer of accounts, with a comma before and after each. */
+static void note_account(void *context, const struct slurm_job *job)
+{
+	struct buffer *list = context;
+	const char *account = slurm_option(job->options, "account");
+
+	if (!account)
+		return;
+	const char *item = slurm_printf(",%s,", account);
+
+	if (!memmem(list->data, list->len, item, strlen(item)))
+		buffer_must_append(list, bytes_str(item + 1));
+}
+
 static struct words known_accounts(const struct words *users)
 {
 	struct slurm_jobs jobs = {.users = users->count ? words_join(users, ",") : NULL};
@@ -90,9 +105,11 @@ static struct words known_accounts(const struct words *users)
 		     slurm_copy(probe.error));
 		return accounts;
 	}
-	(void)slurm_jobs_read(&jobs);
-	for (uint32_t i = 0; i < jobs.count; i++)
-		add_new(&accounts, slurm_option(jobs.items[i]->options, "account"));
+	AUTO_BUFFER used = BUFFER_INIT(SIZE_MAX / 2);
+
+	buffer_must_append(&used, BYTES(","));
+	(void)slurm_jobs_visit(&jobs, note_account, &used);
+	add_new(&accounts, slurm_copy(buffer_bytes(&used)));
 	return accounts;
 }
 

@@ -13,10 +13,12 @@
 #include "sched/api/jobs.h"
 
 /* In the notation of `squeue --Format`: each `,FIELD:` stands for a value. */
-#define JOB_FORMAT                                                                                 \
+#define JOB_FORMAT_BEFORE_EXIT_CODE                                                                \
 	",Name:\nUserId=,UserName:(,UserID:)\n"                                                    \
 	"Priority=,PriorityLong: Account=,Account: QOS=,QOS:\nJobState=,State: Reason=,Reason:\n"  \
-	"Restarts=,RestartCnt: ExitCode=%u:%u\nRunTime=,TimeUsed: TimeLimit=,TimeLimit:\n"         \
+	"Restarts=,RestartCnt: ExitCode="
+#define JOB_FORMAT_AFTER_EXIT_CODE                                                                 \
+	",TimeUsed: TimeLimit=,TimeLimit:\n"                                                       \
 	"SubmitTime=,SubmitTime:\nStartTime=,StartTime: EndTime=,EndTime:\n"                       \
 	"Partition=,Partition:\nNodeList=,NodeList:\nBatchHost=,BatchHost:\n"                      \
 	"NumNodes=,NumNodes: NumCPUs=,NumCPUs: NumTasks=,NumTasks: CPUs/Task=,MinCpus:\n"          \
@@ -25,30 +27,45 @@
 
 /* --- Jobs --- */
 
-static void print_job(const struct slurm_job *job, bool one_line)
-{
-	const struct words lines =
-		words_split(slurm_printf(JOB_FORMAT, job->exit_code, job->signal), "\n");
-	const char *names = words_join(&lines, scontrol_line_separator(one_line));
-	struct slurm_format format = {.prefix = " JobName="};
+struct job_printer {
+	struct slurm_format format;
+	bool one_line;
+};
 
-	(void)slurm_format_parse_names(squeue_fields, names, &format);
+static void add_fields(struct job_printer *printer, const struct slurm_field *fields,
+		       const char *text)
+{
+	const struct words lines = words_split(text, "\n");
+
+	(void)slurm_format_parse_names(
+		fields, words_join(&lines, scontrol_line_separator(printer->one_line)),
+		&printer->format);
+}
+
+static void print_job(void *context, const struct slurm_job *job)
+{
+	const struct job_printer *printer = context;
+
 	printf("JobId=%u", job->number);
 	if (job->array_number)
 		printf(" ArrayJobId=%u ArrayTaskId=%s", job->array_number, job->indexes);
-	job_fields_print(&format, job, STYLE_SCONTROL);
-	if (!one_line)
+	job_fields_print(&printer->format, job, STYLE_SCONTROL);
+	if (!printer->one_line)
 		putchar('\n');
 }
 
 static int show_jobs(const char *id, bool one_line)
 {
+	static const struct slurm_field exit_code[] = {{FIELD_EXIT_CODE, .name = "ExitCode"}, {0}};
 	struct slurm_jobs jobs = {.ids = id, .states = id ? 0 : SLURM_ACTIVE_STATES};
+	struct job_printer printer = {.format.prefix = " JobName=", .one_line = one_line};
 
-	if (!slurm_jobs_read(&jobs) || (id && jobs.count == 0))
+	add_fields(&printer, squeue_fields, JOB_FORMAT_BEFORE_EXIT_CODE);
+	add_fields(&printer, exit_code, "ExitCode:\nRunTime=");
+	add_fields(&printer, squeue_fields, JOB_FORMAT_AFTER_EXIT_CODE);
+	(void)slurm_jobs_visit(&jobs, print_job, &printer);
+	if (jobs.count == 0 && id)
 		return slurm_fail("Invalid job id specified");
-	for (uint32_t i = 0; i < jobs.count; i++)
-		print_job(jobs.items[i], one_line);
 	if (jobs.count == 0)
 		puts("No jobs in the system");
 	return 0;

@@ -7,8 +7,8 @@
 #include "cli/base/fail.h"
 #include "cli/slurm/commands.h"
 #include "cli/slurm/listings/job_fields.h"
-#include "cli/slurm/listings/job_order.h"
 #include "cli/slurm/listings/nodes.h"
+#include "cli/slurm/listings/sorted_jobs.h"
 #include "cli/slurm/options/query_options.h"
 #include "core/os/clock.h"
 
@@ -160,7 +160,7 @@ static void warn_of_unknown_nodes(const struct words *names)
 		fail(0, "warning: --nodelist has unknown nodes: %s", words_join(&unknown, ","));
 }
 
-static struct slurm_jobs read_jobs(const struct slurm_options *options)
+static void read_jobs(const struct slurm_options *options, struct sorted_jobs *out)
 {
 	const char *states = slurm_option(options, "states");
 
@@ -172,7 +172,7 @@ static struct slurm_jobs read_jobs(const struct slurm_options *options)
 	jobs.unfolds = slurm_option(options, "array");
 	jobs.nodes = resolve_nodes(jobs.nodes);
 	const struct slurm_jobs filter = jobs;
-	const bool exists = slurm_jobs_read(&jobs);
+	const bool exists = slurm_jobs_visit(&jobs, sorted_jobs_add, out);
 	/* Cromwell takes a job for alive until this command fails. */
 	const bool is_old =
 		jobs.last_ended_us && jobs.last_ended_us + MIN_JOB_AGE_US < clock_wall_us();
@@ -182,7 +182,6 @@ static struct slurm_jobs read_jobs(const struct slurm_options *options)
 	if (jobs.nodes)
 		warn_of_unknown_nodes(&jobs.hosts);
 	slurm_jobs_warn_of_replaced_owner(options, &filter, jobs.count);
-	return jobs;
 }
 
 int squeue_run(struct slurm_options *options)
@@ -203,13 +202,12 @@ int squeue_run(struct slurm_options *options)
 		return slurm_fail("%s", error);
 	if (slurm_option(options, "noconvert"))
 		job_fields_set_unit("M");
-	struct slurm_jobs jobs = read_jobs(options);
+	struct sorted_jobs jobs = {.format = &format, .order = &order};
 
+	read_jobs(options, &jobs);
 	query_warn_of_other_clusters(NULL); /* not earlier: see slurm_exit_after() */
-	job_order_sort(&order, &jobs);
 	if (!slurm_option(options, "noheader"))
 		slurm_format_print_header(&format, slurm_option(options, "long"));
-	for (uint32_t i = 0; i < jobs.count; i++)
-		job_fields_print(&format, jobs.items[i], STYLE_SQUEUE);
+	sorted_jobs_print(&jobs);
 	return 0;
 }

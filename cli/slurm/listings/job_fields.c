@@ -7,7 +7,6 @@
 #include <unistd.h>
 
 #include "cli/slurm/listings/time_format.h"
-#include "cli/slurm/runtime/process.h"
 
 static const char units[] = "KMGTP";
 static const char *memory_unit; /* within `units`; NULL to choose M or G */
@@ -101,20 +100,19 @@ static const char *command_text(const struct slurm_job *job, enum field_style st
 								   : absolute_path(job, text);
 }
 
-/* slurm_file_name() reads the variables, which this process does not pass on. */
 static const char *file_text(const struct slurm_job *job, const char *pattern)
 {
 	if (!job->is_supervised)
 		return "(null)";
-	slurm_set_number("SLURM_JOB_ID", job->number);
-	slurm_set_variable("SLURM_JOB_NAME", job->name);
-	slurm_set_variable("SLURM_JOB_USER", job->user);
-	slurm_set_variable("SLURM_ARRAY_JOB_ID",
-			   job->array_number ? slurm_decimal(job->array_number) : NULL);
-	slurm_set_variable("SLURM_ARRAY_TASK_ID", job->is_folded ? NULL : job->indexes);
+	const struct slurm_file_job values = {
+		.number = slurm_decimal(job->number),
+		.name = job->name,
+		.user = job->user,
+		.array_number = job->array_number ? slurm_decimal(job->array_number) : NULL,
+		.index = job->is_folded ? NULL : job->indexes};
 	const char *path =
-		slurm_file_name(pattern ? pattern : slurm_output_pattern(job->options),
-				&(struct slurm_file_owner){.node_name = first_node(job)});
+		slurm_file_name_of(&values, pattern ? pattern : slurm_output_pattern(job->options),
+				   &(struct slurm_file_owner){.node_name = first_node(job)});
 
 	return absolute_path(job, path);
 }

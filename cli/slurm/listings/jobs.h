@@ -5,8 +5,11 @@
 #include "core/base/id.h"
 #include "sched/proto/exec/slurm_state.h"
 
-#define SLURM_ALL_STATES    ((1u << SLURM_STATE_COUNT) - 1)
-#define SLURM_ACTIVE_STATES ((1u << SLURM_COMPLETED) - 1)
+#define SLURM_ALL_STATES           ((1u << SLURM_STATE_COUNT) - 1)
+#define SLURM_ACTIVE_STATES        ((1u << SLURM_COMPLETED) - 1)
+#define SLURM_ENDED_STATES         (SLURM_ALL_STATES & ~SLURM_ACTIVE_STATES)
+
+#define SLURM_PARTIAL_ARRAYS_NAMED 5u
 
 /* The full name and the short one. */
 extern const char *const slurm_state_names[SLURM_STATE_COUNT][2];
@@ -20,7 +23,7 @@ struct slurm_job {
 	bool is_folded, is_unstarted, is_held;
 	enum slurm_state state;
 	const char *name, *user, *reason, *partition;
-	const char *worker; /* see slurm_job_nodes() */
+	const char *worker, *step_workers; /* see slurm_job_nodes() */
 	uint32_t uid, step_count, attempt, priority;
 	uint32_t exit_code, signal;
 	uint64_t submitted_us, started_us, ended_us;
@@ -29,6 +32,7 @@ struct slurm_job {
 	uint64_t limit_s;           /* its own timeout or its owner's default; 0 for none */
 	bool is_supervised;         /* by witan-slurm; a native job has no options */
 	const struct slurm_options *options; /* `arguments` is the command */
+	struct bytes command;                /* as it was listed */
 	struct slurm_request request;
 	struct slurm_shape shape;
 };
@@ -41,12 +45,18 @@ struct slurm_jobs {
 	bool has_exact_name; /* `names` is one name; otherwise, names match in any case */
 	bool has_partitions_in_any_case;
 	bool unfolds; /* a row for each element that has not started */
+	/* Jobs that have ended earlier, or were submitted from then on, may be left out. 0: no bound. */
+	uint64_t ended_since_us, submitted_until_us;
 
 	struct words hosts; /* of `nodes` */
 	struct slurm_job **items;
 	uint32_t count, capacity;
-	uint32_t last_array, first_unstarted; /* the array that was read last, and an index in it */
-	uint64_t last_ended_us; /* of the job that slurm_jobs_add() found last; 0 if it is active */
+	uint32_t last_array;    /* the array that was read last */
+	uint64_t last_ended_us; /* of the job that a single id names; 0 if it is active */
+	struct {
+		uint32_t count, numbers[SLURM_PARTIAL_ARRAYS_NAMED];
+		uint64_t element_count;
+	} partial; /* the arrays of which elements have left the history, if ended jobs are wanted */
 	uint64_t history_start_us; /* as in struct listing_cursor */
 };
 
@@ -56,10 +66,16 @@ struct slurm_jobs slurm_jobs_filter(const struct slurm_options *options, const c
  * rows. `filter` has not been read. */
 void slurm_jobs_warn_of_replaced_owner(const struct slurm_options *options,
 				       const struct slurm_jobs *filter, uint32_t selected_count);
-/* Add the rows of `12` or `12_3` that pass the filters. Returns false if there is no such job. */
+/* Add the rows of `12` or `12_3` that pass the filters, with a folded one last. Returns false if there is
+ * no such job. */
 bool slurm_jobs_add(struct slurm_jobs *jobs, const char *id);
-/* Read all that pass, in ascending order. Returns false if `ids` has none that exists. */
+/* Keep all that pass in `items`, by number. Returns false if `ids` has no id, or only an unknown one. */
 bool slurm_jobs_read(struct slurm_jobs *jobs);
+/* It must make no request. The job, and all that it takes from strings.h, is freed when it returns. */
+typedef void slurm_job_visitor(void *context, const struct slurm_job *job);
+/* Like slurm_jobs_read(), but passes the jobs to `visit` as they arrive, oldest first, and only counts
+ * them. */
+bool slurm_jobs_visit(struct slurm_jobs *jobs, slurm_job_visitor *visit, void *context);
 /* Exits if a name is unknown. An empty list gives a bit that no job has, and NULL gives 0. */
 uint32_t slurm_states_parse(const char *list);
 
@@ -69,5 +85,4 @@ uint64_t slurm_job_start_us(const struct slurm_job *job);
 uint64_t slurm_job_end_us(const struct slurm_job *job);
 /* All jobs are measured at the same moment. */
 uint64_t slurm_job_elapsed_s(const struct slurm_job *job);
-/* Asks the director if the job has several. */
 const char *slurm_job_nodes(const struct slurm_job *job);

@@ -18,7 +18,8 @@ static bool applies(const struct slurm_options *options, const struct slurm_opti
 static size_t position_of(const struct slurm_options *options, const char *name)
 {
 	for (size_t i = 0; options->table[i].name; i++)
-		if (strcmp(options->table[i].name, name) == 0)
+		if (options->table[i].name[0] == name[0] &&
+		    strcmp(options->table[i].name, name) == 0)
 			return i;
 	never("unknown option");
 }

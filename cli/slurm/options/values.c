@@ -372,19 +372,18 @@ static const char *variable_or(const char *name, const char *fallback)
 }
 
 /* NULL for an unknown letter. */
-static const char *replacement(char letter, const struct slurm_file_owner *owner)
+static const char *replacement(char letter, const struct slurm_file_job *job,
+			       const struct slurm_file_owner *owner)
 {
-	const char *job = variable_or("SLURM_JOB_ID", "0");
-
 	switch (letter) {
 	case 'A':
-		return variable_or("SLURM_ARRAY_JOB_ID", job);
+		return job->array_number ? job->array_number : job->number;
 	case 'a':
-		return variable_or("SLURM_ARRAY_TASK_ID", "4294967294");
+		return job->index ? job->index : "4294967294";
 	case 'J':
-		return owner->step ? slurm_printf("%s.%s", job, owner->step) : job;
+		return owner->step ? slurm_printf("%s.%s", job->number, owner->step) : job->number;
 	case 'j':
-		return job;
+		return job->number;
 	case 'N':
 		return owner->node_name;
 	case 'n':
@@ -394,9 +393,9 @@ static const char *replacement(char letter, const struct slurm_file_owner *owner
 	case 't':
 		return slurm_decimal(owner->task);
 	case 'u':
-		return variable_or("SLURM_JOB_USER", "");
+		return job->user;
 	case 'x':
-		return variable_or("SLURM_JOB_NAME", "");
+		return job->name;
 	case '%':
 		return "%";
 	default:
@@ -405,6 +404,18 @@ static const char *replacement(char letter, const struct slurm_file_owner *owner
 }
 
 const char *slurm_file_name(const char *pattern, const struct slurm_file_owner *owner)
+{
+	const struct slurm_file_job job = {.number = variable_or("SLURM_JOB_ID", "0"),
+					   .name = variable_or("SLURM_JOB_NAME", ""),
+					   .user = variable_or("SLURM_JOB_USER", ""),
+					   .array_number = variable_or("SLURM_ARRAY_JOB_ID", NULL),
+					   .index = variable_or("SLURM_ARRAY_TASK_ID", NULL)};
+
+	return slurm_file_name_of(&job, pattern, owner);
+}
+
+const char *slurm_file_name_of(const struct slurm_file_job *job, const char *pattern,
+			       const struct slurm_file_owner *owner)
 {
 	struct words parts = {0};
 
@@ -416,10 +427,13 @@ const char *slurm_file_name(const char *pattern, const struct slurm_file_owner *
 	for (size_t total = 0; *pattern && total <= PATH_MAX;) {
 		const size_t digits = *pattern == '%' ? strspn(pattern + 1, DIGITS) : 0;
 		const char *value =
-			*pattern == '%' ? replacement(pattern[1 + digits], owner) : NULL;
+			*pattern == '%' ? replacement(pattern[1 + digits], job, owner) : NULL;
 
 		if (!value) {
-			words_add(&parts, slurm_copy(bytes_of(pattern++, 1)));
+			const size_t len = 1 + strcspn(pattern + 1, "%");
+
+			words_add(&parts, slurm_copy(bytes_of(pattern, len)));
+			pattern += len;
 			continue;
 		}
 		const bool is_padded = digits > 0 && !strchr("Nux", pattern[1 + digits]);

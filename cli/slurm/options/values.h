@@ -45,3 +45,12 @@ struct slurm_file_owner {
 };
 
 const char *slurm_file_name(const char *pattern, const struct slurm_file_owner *owner);
+
+struct slurm_file_job {
+	const char *number, *name, *user;
+	const char *array_number, *index; /* may be NULL */
+};
+
+/* The same for any job. */
+const char *slurm_file_name_of(const struct slurm_file_job *job, const char *pattern,
+			       const struct slurm_file_owner *owner);

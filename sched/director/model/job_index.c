@@ -1,11 +1,13 @@
 /* Keeps the job index's entries consistent with the job records. */
 #include "sched/director/model/job_index.h"
 
+#include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "core/base/minmax.h"
 #include "core/base/must.h"
+#include "core/base/text.h"
 #include "sched/director/model/attempt_state.h"
 #include "sched/director/model/job_links.h"
 #include "sched/director/model/job_slots.h"
@@ -295,6 +297,33 @@ static void record_run(struct job_index *index, const struct job_entry *entry,
 			     job_ended_us(job));
 }
 
+struct bytes job_title(const struct job *job)
+{
+	struct unpack u;
+
+	if (job->spec.name[0])
+		return bytes_str(job->spec.name);
+	if (job->step >= job_spec_step_count(&job->spec) ||
+	    unpack_init_array(&u, job_spec_step(&job->spec, job->step).command) == 0)
+		return BYTES("");
+	const struct bytes program = unpack_text(&u, SIZE_MAX);
+	size_t start = program.len;
+
+	while (start > 0 && program.data[start - 1] != '/')
+		start--;
+	return text_prefix(bytes_of(program.data + start, program.len - start), NAME_MAX_LEN);
+}
+
+uint32_t job_title_hash(struct bytes title)
+{
+	uint8_t folded[NAME_MAX_LEN];
+	size_t len = 0;
+
+	for (; len < title.len && len < sizeof(folded); len++)
+		folded[len] = (uint8_t)tolower(title.data[len]);
+	return crc32c(0, bytes_of(folded, len)) % JOB_NAME_HASHES;
+}
+
 static void copy_from_record(struct job_index *index, struct job_entry *entry,
 			     const struct job *job)
 {
@@ -335,7 +364,7 @@ static void copy_from_record(struct job_index *index, struct job_entry *entry,
 	entry->is_always = job->spec.always;
 	entry->room = job->always.room;
 	entry->inherits_place = job->always.inherits_place;
-	entry->name_hash = job_name_hash(job->spec.name) % 128;
+	entry->name_hash = job_title_hash(job_title(job)) % JOB_NAME_HASHES;
 	entry->step = job->step;
 	entry->attempt = job->attempt;
 	entry->port_shift = (uint8_t)job->port_shift;

@@ -113,9 +113,9 @@ struct job_entry {
 	bool has_affinity : 1;
 	bool is_packing_job : 1;
 	bool is_always : 1;
-	bool awaits_repeat : 1;  /* for control/jobs/always_jobs.c */
-	bool inherits_place : 1; /* see placement/always_limits.h */
-	unsigned name_hash : 7;
+	bool awaits_repeat : 1;         /* for control/jobs/always_jobs.c */
+	bool inherits_place : 1;        /* see placement/always_limits.h */
+	unsigned name_hash : 7;         /* of job_title() */
 	unsigned element_wait : 2;      /* enum element_wait */
 	bool lacks_checkpoint : 1;      /* see checkpoint_needs_consent() */
 	bool has_checkpoint_holder : 1; /* see checkpoint_holder() */
@@ -136,9 +136,16 @@ struct job_entry {
 	uint32_t array_slot;    /* in the array index, for arrays and elements; otherwise 0 */
 };
 
+#define JOB_NAME_HASHES 128u
+
+/* The job's name, or else the file name of its current program, cut to the length of a name. */
+struct bytes job_title(const struct job *job);
+/* The same in any case. */
+uint32_t job_title_hash(struct bytes title);
+
 static inline uint32_t job_name_hash(const char *name)
 {
-	return crc32c(0, bytes_str(name)) % 128;
+	return job_title_hash(bytes_str(name));
 }
 
 /* The time of a new entry in retry_timers. The index has no clock, so the director sets it. */

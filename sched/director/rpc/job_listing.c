@@ -1,27 +1,35 @@
 /* Selects the jobs that RPC_JOBS lists. */
 #include "sched/director/rpc/job_listing.h"
 
+#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
+#include "core/base/bytes_ops.h"
+#include "core/base/grow.h"
 #include "core/base/text.h"
 #include "sched/director/control/arrays/elements.h"
 #include "sched/director/control/context.h"
+#include "sched/director/control/jobs/job_lookup.h"
 #include "sched/director/control/jobs/job_numbers.h"
 #include "sched/director/control/jobs/retention.h"
 #include "sched/director/control/results/result_retention.h"
 #include "sched/director/control/txn.h"
+#include "sched/director/rpc/array_cells.h"
 #include "sched/director/rpc/job_rows.h"
 #include "sched/director/rpc/paging.h"
 #include "sched/job/records/job_number.h"
 
 /* The work for one page, in index entries examined. It takes a few milliseconds, and covers a full
  * history. Reading a record costs more, and more again if it is large. */
-#define PAGE_BUDGET    16384u
-#define RECORD_COST    8u
-#define BYTES_PER_COST 256u
+#define PAGE_BUDGET      16384u
+#define RECORD_COST      8u
+#define BYTES_PER_COST   256u
 
-/* --- Pages --- */
+#define ERROR_BAD_CURSOR "invalid cursor: it has the wrong length"
+
+/* --- Filters --- */
 
 /* Every bit is inverted, so that the newest job has the lowest key. */
 struct job_key {
@@ -38,12 +46,27 @@ struct element_key {
 	struct job_key job;   /* in the first part */
 };
 
+/* The key with `expands_arrays` or `jobs`. It is big-endian. */
+struct forward_key {
+	uint64_t place; /* the time of submission, or the position in `jobs` from 1 */
+	struct id id;
+	uint32_t
+		element; /* 0 for the job itself, then an index plus 1, and finally PAST_ELEMENTS */
+	uint32_t next_index; /* of an array, as in its row; NO_ELEMENT if it had no row */
+};
+
+#define PAST_ELEMENTS UINT32_MAX
+
 struct scan {
 	struct director *d;
 	struct listing_page *page;
+	const struct job_list_request *args;
 	const struct job_entry *array;
 	uint32_t states;
-	bool for_action, has_all_elements;
+	bool lists_ended, lists_unassigned; /* `states` has such a state */
+	bool excludes_hash[JOB_NAME_HASHES];
+	bool has_all_elements;
+	struct forward_key forward;
 	struct element_key key; /* only `job` is used without has_all_elements */
 	size_t cost;
 };
@@ -69,6 +92,69 @@ static uint32_t default_states(const struct job_list_request *args,
 	return states;
 }
 
+static void classify_states(struct scan *scan)
+{
+	for (enum job_state state = JOB_PENDING; state < JOB_STATE_COUNT; state++) {
+		if (!(scan->states & 1u << state))
+			continue;
+		scan->lists_ended |= job_state_is_ended(state);
+		scan->lists_unassigned |= !job_state_is_assigned(state);
+	}
+}
+
+/* Takes the first item of a list in job_list_request. `rest->data` is NULL after the last. */
+static bool take_item(struct bytes *rest, struct bytes *item)
+{
+	if (!rest->data)
+		return false;
+	*item = bytes_before(*rest, ',');
+	*rest = item->len < rest->len
+			? bytes_of(item->data + item->len + 1, rest->len - item->len - 1)
+			: (struct bytes){0};
+	return true;
+}
+
+static bool is_listed(struct bytes list, struct bytes value)
+{
+	struct bytes item;
+
+	if (list.len == 0)
+		return true;
+	while (take_item(&list, &item))
+		if (item.len == value.len &&
+		    strncasecmp((const char *)item.data, (const char *)value.data, item.len) == 0)
+			return true;
+	return false;
+}
+
+static void exclude_other_hashes(struct scan *scan)
+{
+	const char *name = scan->page->query.name;
+	struct bytes titles = scan->args->titles, title;
+
+	if (!name[0] && titles.len == 0)
+		return;
+	memset(scan->excludes_hash, true, sizeof(scan->excludes_hash));
+	if (name[0])
+		scan->excludes_hash[job_name_hash(name)] = false;
+	else
+		while (take_item(&titles, &title))
+			scan->excludes_hash[job_title_hash(title)] = false;
+}
+
+/* Whether the entry's state may differ from the one that users see. */
+static bool may_show_other_state(const struct scan *scan, const struct job_entry *entry)
+{
+	return entry->pending_token || job_entry_is_preassigned(entry) ||
+	       job_index_as_array(&scan->d->jobs, entry) || elements_awaits_array(scan->d, entry) ||
+	       (scan->args->for_action && entry->state == JOB_ABORTING);
+}
+
+static bool may_match_state(const struct scan *scan, const struct job_entry *entry)
+{
+	return (scan->states & 1u << entry->state) || may_show_other_state(scan, entry);
+}
+
 /* Returns false if the index alone shows that the job does not match. */
 static bool may_match(const struct scan *scan, const struct job_entry *entry)
 {
@@ -80,12 +166,8 @@ static bool may_match(const struct scan *scan, const struct job_entry *entry)
 	if (scan->array ? !parent || parent->entry != scan->array
 			: parent && !scan->page->query.worker[0])
 		return false;
-	/* In these cases the entry's state may differ from the one that users see. */
-	if (entry->pending_token || job_entry_is_preassigned(entry) ||
-	    job_index_as_array(index, entry) || elements_awaits_array(scan->d, entry) ||
-	    (scan->for_action && entry->state == JOB_ABORTING))
-		return true;
-	return scan->states & 1u << entry->state;
+	return (entry->pending_token || !scan->excludes_hash[entry->name_hash]) &&
+	       may_match_state(scan, entry);
 }
 
 static bool is_wanted_worker(const struct scan *scan, struct id id)
@@ -147,23 +229,59 @@ static bool matches_results(struct scan *scan, const struct job_entry *entry)
 static bool matches_state(const struct scan *scan, const struct job_view *view)
 {
 	return (scan->states & 1u << job_rows_state(scan->d, view->entry, &view->job)) ||
-	       (scan->for_action && job_is_being_preempted(&view->job) &&
+	       (scan->args->for_action && job_is_being_preempted(&view->job) &&
 		(scan->states & 1u << job_state_for_actions(&view->job)));
+}
+
+static bool matches_users(struct scan *scan, const struct job *job)
+{
+	struct bytes users = scan->args->users, user;
+
+	if (users.len == 0)
+		return true;
+	for (struct listing_query query = {0}; take_item(&users, &user); scan->cost++)
+		if (user.len > 0 && bytes_to_string(user, query.user, sizeof(query.user)) &&
+		    rpc_page_matches_owner(scan->d->map, &query, job->uid, job->owner,
+					   job->account))
+			return true;
+	return false;
+}
+
+/* A failed array may have elements that have not ended. */
+static bool has_ended_before(const struct job *job, uint64_t wall_us)
+{
+	return job_state_is_ended(job->state) && job_ended_us(job) < wall_us &&
+	       !(job_is_array(job) && job->state == JOB_FAILED);
+}
+
+static void present(struct scan *scan, struct job_view *view)
+{
+	job_view_present(scan->d, view);
+	scan->cost += RECORD_COST + job_spec_size(&view->job.spec) / BYTES_PER_COST;
+}
+
+static bool matches_except_state(struct scan *scan, const struct job_view *view)
+{
+	const struct listing_query *query = &scan->page->query;
+	const struct job_list_request *args = scan->args;
+	const struct job *job = &view->job;
+
+	scan->cost += (args->titles.len + args->groups.len) / BYTES_PER_COST;
+	return (!query->name[0] || strcmp(query->name, job->spec.name) == 0) &&
+	       (!query->kind[0] || strcmp(query->kind, job->spec.kind) == 0) &&
+	       (args->titles.len == 0 || is_listed(args->titles, job_title(job))) &&
+	       is_listed(args->groups, bytes_str(job->spec.group)) &&
+	       !has_ended_before(job, args->ended_since_us) &&
+	       rpc_page_matches_owner(scan->d->map, query, job->uid, job->owner, job->account) &&
+	       matches_users(scan, job) &&
+	       (!query->worker[0] || matches_worker(scan, view->entry, job)) &&
+	       (!query->search[0] || matches_search(scan->d, job, query->search));
 }
 
 static bool matches(struct scan *scan, struct job_view *view)
 {
-	const struct listing_query *query = &scan->page->query;
-	const struct job *job = &view->job;
-
-	job_view_present(scan->d, view);
-	scan->cost += RECORD_COST + job_spec_size(&job->spec) / BYTES_PER_COST;
-	return matches_state(scan, view) &&
-	       (!query->name[0] || strcmp(query->name, job->spec.name) == 0) &&
-	       (!query->kind[0] || strcmp(query->kind, job->spec.kind) == 0) &&
-	       rpc_page_matches_owner(scan->d->map, query, job->uid, job->owner, job->account) &&
-	       (!query->worker[0] || matches_worker(scan, view->entry, job)) &&
-	       (!query->search[0] || matches_search(scan->d, job, query->search));
+	present(scan, view);
+	return matches_state(scan, view) && matches_except_state(scan, view);
 }
 
 /* Returns true, with the job in `view`, if it passes the filters. */
@@ -177,12 +295,25 @@ static bool read_if_matching(struct scan *scan, const struct job_entry *entry,
 	return (scan->has_all_elements || !job_view_is_derived(view)) && matches(scan, view);
 }
 
+/* --- Pages --- */
+
+static bool goes_forward(const struct scan *scan)
+{
+	return scan->args->expands_arrays || scan->args->jobs.len > 0;
+}
+
+static struct bytes current_key(const struct scan *scan)
+{
+	if (goes_forward(scan))
+		return bytes_of(&scan->forward, sizeof(scan->forward));
+	return scan->has_all_elements ? bytes_of(&scan->key, sizeof(scan->key))
+				      : bytes_of(&scan->key.job, sizeof(scan->key.job));
+}
+
 /* `view` is NULL for a job that does not match. */
 static void offer(struct scan *scan, const struct job_view *view)
 {
-	const struct bytes key = scan->has_all_elements
-					 ? bytes_of(&scan->key, sizeof(scan->key))
-					 : bytes_of(&scan->key.job, sizeof(scan->key.job));
+	const struct bytes key = current_key(scan);
 
 	if (!view)
 		listing_page_skip(scan->page, key);
@@ -197,6 +328,8 @@ static bool may_continue(struct scan *scan)
 		listing_page_end(scan->page);
 	return !listing_page_has_ended(scan->page);
 }
+
+/* --- Newest first --- */
 
 static void scan_records(struct scan *scan)
 {
@@ -271,37 +404,287 @@ static void scan_indexes(struct scan *scan, struct array_state *array)
 	}
 }
 
-bool job_listing_fill_page(struct director *d, struct listing_page *page,
-			   const struct job_list_request *args, const struct job_entry *array)
+static void scan_backward(struct scan *scan)
 {
-	const struct listing_query *query = &page->query;
-	const struct bytes cursor = listing_page_key(page);
-	struct array_state *elements = array ? job_index_as_array(&d->jobs, array) : NULL;
-
-	page->listing.history_start_us = retention_history_start_us(d);
-	struct scan scan = {.d = d,
-			    .page = page,
-			    .array = array,
-			    .states = query->states ? query->states : default_states(args, query),
-			    .for_action = args->for_action,
-			    .has_all_elements = elements && args->all_elements};
+	struct array_state *elements =
+		scan->array ? job_index_as_array(&scan->d->jobs, scan->array) : NULL;
+	const struct bytes cursor = listing_page_key(scan->page);
 	uint32_t first;
 
-	if (cursor.len == sizeof(scan.key.job) && !scan.has_all_elements) {
-		memcpy(&scan.key.job, cursor.data, cursor.len);
-	} else if (cursor.len == sizeof(scan.key) && scan.has_all_elements) {
-		memcpy(&scan.key, cursor.data, cursor.len);
-	} else if (cursor.len != 0) {
-		return false;
-	} else if (scan.has_all_elements) {
-		(void)job_index_next_element(&d->jobs, elements, &first);
-		scan.key.first_index = htobe32(first);
-		scan.key.began_us = htobe64(txn_last_stamp(d));
+	if (cursor.len > 0) {
+		memcpy(scan->has_all_elements ? (void *)&scan->key : &scan->key.job, cursor.data,
+		       cursor.len);
+	} else if (scan->has_all_elements) {
+		(void)job_index_next_element(&scan->d->jobs, elements, &first);
+		scan->key.first_index = htobe32(first);
+		scan->key.began_us = htobe64(txn_last_stamp(scan->d));
 	}
-	if (scan.key.position == 0)
-		scan_records(&scan);
-	if (scan.has_all_elements)
-		scan_indexes(&scan, elements);
+	if (scan->key.position == 0)
+		scan_records(scan);
+	if (scan->has_all_elements)
+		scan_indexes(scan, elements);
+}
+
+/* --- The elements of an expanded array --- */
+
+/* A page cannot hold more. */
+#define PAGE_ELEMENTS_MAX JOB_LISTING_ROWS_MAX
+
+/* The lowest indexes after the cursor. An array keeps its records by state, and walking through its
+ * indexes would cost as much for a few records as for a million. */
+struct candidates {
+	uint32_t *indexes;
+	uint32_t count, capacity;
+	uint32_t end; /* those from here on have been dropped; NO_ELEMENT if none has */
+};
+
+static int compare_indexes(const void *left, const void *right)
+{
+	const uint32_t a = *(const uint32_t *)left, b = *(const uint32_t *)right;
+
+	return (a > b) - (a < b);
+}
+
+static void keep_lowest(struct candidates *found)
+{
+	if (found->count > 1)
+		qsort(found->indexes, found->count, sizeof(*found->indexes), compare_indexes);
+	if (found->count <= PAGE_ELEMENTS_MAX)
+		return;
+	found->end = found->indexes[PAGE_ELEMENTS_MAX];
+	found->count = PAGE_ELEMENTS_MAX;
+}
+
+static bool lists_in_any_state(const struct scan *scan, uint32_t index)
+{
+	return scan->lists_ended || index >= be32toh(scan->forward.next_index);
+}
+
+static void add_candidates(const struct scan *scan, const struct array_state *array,
+			   const struct job_list *list, struct candidates *found)
+{
+	const bool depends_on_state = !lists_in_any_state(scan, array->highest_index);
+	uint32_t index;
+
+	for (const struct job_entry *entry = job_list_first(list); entry;
+	     entry = job_list_next(entry)) {
+		if ((depends_on_state && !may_match_state(scan, entry)) ||
+		    !job_array_element_index(array->job, &array->range, entry->id, &index) ||
+		    index < be32toh(scan->forward.element) || index >= found->end ||
+		    !(lists_in_any_state(scan, index) || may_match_state(scan, entry)))
+			continue;
+		GROW(found->indexes, found->capacity, found->count + 1, 16);
+		found->indexes[found->count++] = index;
+		if (found->count == 2 * PAGE_ELEMENTS_MAX)
+			keep_lowest(found);
+	}
+}
+
+static void offer_element(struct scan *scan, const struct array_state *array, uint32_t index,
+			  struct job_view *view)
+{
+	const struct job_entry *entry =
+		job_index_find(&scan->d->jobs, job_array_element_id(array->job, index));
+	bool is_match = entry && job_view_read(scan->d, entry, NO_ELEMENT, view) &&
+			!job_view_is_derived(view);
+
+	if (is_match) {
+		present(scan, view);
+		is_match = lists_in_any_state(scan, index) || matches_state(scan, view);
+	}
+	scan->forward.element = htobe32(index + 1);
+	offer(scan, is_match ? view : NULL);
+}
+
+/* Continues after the cursor, which is at the array or one of its elements. */
+static void scan_elements(struct scan *scan, const struct array_state *array)
+{
+	const struct job_list *const lists[] = {&array->ended[ELEMENT_SUCCEEDED],
+						&array->ended[ELEMENT_FAILED],
+						&array->ended[ELEMENT_UNSTARTED],
+						&array->active,
+						&array->to_retry,
+						&array->ready,
+						&array->changed,
+						&array->blocked};
+	struct candidates found = {.end = NO_ELEMENT};
+	AUTO_JOB_VIEW view = {0};
+	size_t examined = 0;
+
+	static_assert(ELEMENT_OUTCOME_COUNT == 3, "every list must be above");
+	for (size_t i = 0; i < sizeof(lists) / sizeof(*lists); i++) {
+		add_candidates(scan, array, lists[i], &found);
+		examined += lists[i]->count;
+	}
+	keep_lowest(&found);
+	for (uint32_t i = 0; i < found.count && may_continue(scan); i++)
+		offer_element(scan, array, found.indexes[i], &view);
+	free(found.indexes);
+	scan->cost += examined; /* only now, so that every page makes progress */
+	if (listing_page_has_ended(scan->page))
+		return;
+	if (found.end != NO_ELEMENT) {
+		listing_page_end(scan->page);
+		return;
+	}
+	scan->forward.element = htobe32(PAST_ELEMENTS);
+	offer(scan, NULL);
+}
+
+/* --- Oldest first, or as named --- */
+
+static void move_to(struct scan *scan, uint64_t place, struct id id)
+{
+	scan->forward = (struct forward_key){htobe64(place), id, htobe32(PAST_ELEMENTS), 0};
+}
+
+static void offer_array(struct scan *scan, const struct array_state *array,
+			const struct job_view *view)
+{
+	const bool has_row = scan->lists_unassigned;
+
+	scan->forward.element = 0;
+	scan->forward.next_index = htobe32(
+		has_row ? (uint32_t)array_cells_next_index(scan->d, array).number : NO_ELEMENT);
+	offer(scan, has_row ? view : NULL);
+	if (!listing_page_has_ended(scan->page))
+		scan_elements(scan, array);
+}
+
+static void offer_if_matching(struct scan *scan, struct job_view *view)
+{
+	const struct array_state *array =
+		scan->args->expands_arrays ? job_index_as_array(&scan->d->jobs, view->entry) : NULL;
+
+	present(scan, view);
+	if (!matches_except_state(scan, view) || !(array || matches_state(scan, view)))
+		offer(scan, NULL);
+	else if (array)
+		offer_array(scan, array, view);
+	else
+		offer(scan, view);
+}
+
+static bool may_expand(const struct scan *scan, const struct job_entry *entry)
+{
+	const struct array_state *array = job_index_as_array(&scan->d->jobs, entry);
+
+	if (!array || scan->lists_ended)
+		return true;
+	return (!entry->ended || entry->pending_token) &&
+	       (scan->lists_unassigned || array->active.count > 0 || array->pending_writes > 0);
+}
+
+static void scan_oldest_first(struct scan *scan)
+{
+	const struct listing_query *query = &scan->page->query;
+	const struct job_order *order = &scan->d->jobs.order;
+	const struct forward_key last = scan->forward;
+	AUTO_JOB_VIEW view = {0};
+
+	for (uint32_t i = last.place ? job_order_rank(order, be64toh(last.place), last.id)
+				     : job_order_rank(order, query->since_us, id_none);
+	     i < order->count; i++) {
+		const struct job_entry *entry = order->slots[i].entry;
+
+		if (!entry || id_equal(entry->id, last.id))
+			continue;
+		if (!listing_query_matches_time(query, entry->submitted_us) || !may_continue(scan))
+			return;
+		move_to(scan, entry->submitted_us, entry->id);
+		if (may_match(scan, entry) && may_expand(scan, entry) &&
+		    (!query->uses_result_quota || matches_results(scan, entry)) &&
+		    job_view_read(scan->d, entry, NO_ELEMENT, &view))
+			offer_if_matching(scan, &view);
+		else
+			offer(scan, NULL);
+	}
+}
+
+/* Returns false if the request has been refused. */
+static bool offer_named(struct scan *scan, uint64_t place, struct bytes item,
+			const struct reply_target *reply)
+{
+	const struct listing_query *query = &scan->page->query;
+	char reference[JOB_REF_LEN + 2]; /* so that a longer one stays too long */
+	const uint64_t searched_before = scan->d->searched_count;
+	AUTO_JOB_VIEW view = {0};
+
+	snprintf(reference, sizeof(reference), "%.*s", BYTES_ARG(item));
+	const bool is_found = scan->args->skips_unknown
+				      ? job_lookup_number(scan->d, reference, &view)
+				      : job_lookup_view(scan->d, reference, &view, reply);
+
+	if (!is_found && !scan->args->skips_unknown)
+		return false;
+	scan->cost += scan->d->searched_count - searched_before;
+	if (!is_found || job_is_element(&view.job)) /* its number was looked for in every array */
+		scan->cost += scan->d->jobs.arrays.capacity / RECORD_COST;
+	move_to(scan, place, is_found ? view.job.id : id_none);
+	if (is_found && listing_query_matches_time(query, view.job.submitted_us) &&
+	    (!query->uses_result_quota || matches_results(scan, view.entry)))
+		offer_if_matching(scan, &view);
+	else
+		offer(scan, NULL);
+	return true;
+}
+
+static bool scan_named(struct scan *scan, const struct reply_target *reply)
+{
+	const uint64_t last_place = be64toh(scan->forward.place);
+	struct bytes jobs = scan->args->jobs, item;
+
+	for (uint64_t place = 1; take_item(&jobs, &item); place++) {
+		if (place <= last_place)
+			continue;
+		if (!may_continue(scan))
+			break;
+		if (!offer_named(scan, place, item, reply))
+			return false;
+	}
+	return true;
+}
+
+static bool scan_forward(struct scan *scan, const struct reply_target *reply)
+{
+	const struct bytes cursor = listing_page_key(scan->page);
+
+	if (cursor.len > 0)
+		memcpy(&scan->forward, cursor.data, cursor.len);
+	const struct job_entry *last = job_index_find(&scan->d->jobs, scan->forward.id);
+	const struct array_state *array = last ? job_index_as_array(&scan->d->jobs, last) : NULL;
+
+	if (array && scan->args->expands_arrays && scan->forward.element != htobe32(PAST_ELEMENTS))
+		scan_elements(scan, array);
+	if (scan->args->jobs.len > 0)
+		return scan_named(scan, reply);
+	scan_oldest_first(scan);
+	return true;
+}
+
+bool job_listing_fill_page(struct director *d, struct listing_page *page,
+			   const struct job_list_request *args, const struct job_entry *array,
+			   const struct reply_target *reply)
+{
+	const struct listing_query *query = &page->query;
+	const size_t cursor_len = listing_page_key(page).len;
+	struct scan scan = {.d = d,
+			    .page = page,
+			    .args = args,
+			    .array = array,
+			    .states = query->states ? query->states : default_states(args, query),
+			    .has_all_elements = array && args->all_elements};
+
+	if (cursor_len != 0 && cursor_len != current_key(&scan).len) {
+		reply_refuse(d, reply, EXIT_USAGE, ERROR_BAD_CURSOR);
+		return false;
+	}
+	page->listing.history_start_us = retention_history_start_us(d);
+	classify_states(&scan);
+	exclude_other_hashes(&scan);
+	if (goes_forward(&scan))
+		return scan_forward(&scan, reply);
+	scan_backward(&scan);
 	return true;
 }
 

@@ -36,24 +36,33 @@ static bool fill_page(struct director *d, struct listing_page *page,
 
 	if (strlen(page->query.array) > JOB_REF_LEN)
 		error = "the array filter is not a job id";
+	else if (page->query.array[0] && (args->expands_arrays || args->jobs.len > 0))
+		error = "the array filter cannot be combined with a list of jobs";
+	else if (page->query.worker[0] && args->expands_arrays)
+		error = "the worker filter cannot select whole arrays";
 	else if (page->query.array[0] && !(array = job_lookup(d, page->query.array, reply)))
 		return false;
 	else if (array && !job_index_as_array(&d->jobs, array))
 		error = "cannot list the job's elements: it is not an array";
 	else if (array)
 		show_values(d, page, request, array);
-	if (!error && job_listing_fill_page(d, page, args, array))
-		return true;
 	if (!error)
-		error = "invalid cursor: it has the wrong length";
+		return job_listing_fill_page(d, page, args, array, reply);
 	reply_refuse(d, reply, EXIT_USAGE, error);
 	return false;
+}
+
+static const struct column_view *list_view(const struct director *d,
+					   const struct job_list_request *args)
+{
+	if (args->expands_arrays)
+		return &job_list_expanded_view;
+	return d->jobs.arrays.by_id.count > 0 ? &job_list_with_arrays_view : &job_list_view;
 }
 
 void rpc_handle_job_list(struct director *d, const struct rpc_request *request,
 			 const struct reply_target *reply)
 {
-	bool has_arrays = d->jobs.arrays.by_id.count > 0;
 	struct job_list_request args;
 	struct listing_page page;
 
@@ -61,8 +70,7 @@ void rpc_handle_job_list(struct director *d, const struct rpc_request *request,
 		reply_error(reply, EXIT_USAGE, ERROR_MALFORMED_REQUEST, d->outbox);
 		return;
 	}
-	if (!rpc_page_begin(d, &page, request,
-			    has_arrays ? &job_list_with_arrays_view : &job_list_view, reply))
+	if (!rpc_page_begin(d, &page, request, list_view(d, &args), reply))
 		return;
 	if (!page.has_query) {
 		job_listing_fill_overview(d, &page.listing, &args);

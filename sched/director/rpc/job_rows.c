@@ -315,6 +315,47 @@ static struct listing_cell limits_text(struct buffer *scratch, const struct job 
 	return text;
 }
 
+/* --- The workers of steps --- */
+
+/* `parent` as it is for the step, which differs in a parallel block. The result may be `storage`. */
+static const struct job *view_step(const struct job *parent, uint32_t i, struct job *storage)
+{
+	if (parent->parallel_steps.len == 0)
+		return parent;
+	*storage = *parent;
+	return parallel_select_step(storage, i) ? storage : parent;
+}
+
+static bool is_current_step(const struct job *parent, const struct job *view, uint32_t i)
+{
+	return i == view->step && !job_state_is_ended(view->state) &&
+	       (view != parent || !parent->parallel_steps.len);
+}
+
+/* Where each of several steps runs or has run. */
+static struct listing_cell step_workers_cell(struct buffer *scratch, const struct job_row *row)
+{
+	const uint32_t count = job_spec_step_count(&row->job->spec);
+	AUTO_BUFFER name = BUFFER_INIT(FRAME_MAX);
+	struct listing_cell list = cell_list();
+	struct job storage;
+
+	if (count < 2 || row->listing->view != &job_list_expanded_view)
+		return cell_nil();
+	for (uint32_t i = 0; i < count; i++) {
+		const struct job *job = view_step(row->job, i, &storage);
+		const struct id worker = is_current_step(row->job, job, i)
+						 ? job->worker
+						 : step_results_at(job->step_results, i).worker;
+
+		buffer_clear(&name);
+		if (!id_is_none(worker))
+			cell_list_add_text(scratch, &list,
+					   job_rows_worker(&name, row->d, worker).text);
+	}
+	return list;
+}
+
 /* --- Jobs --- */
 
 struct expected_start {
@@ -538,6 +579,18 @@ static struct listing_cell job_cell(struct buffer *scratch, const void *context,
 					      job_index_as_array(&row->d->jobs, row->entry));
 	case JOB_COLUMN_ARRAY_OUT_OF_TURN:
 		return array_cells_out_of_turn(row->d, row->entry, &row->counts);
+	case JOB_COLUMN_ARRAY_NUMBER:
+		return job_is_element(job) ? cell_optional_number(job_numbers_of(
+						     row->d, &(struct job){.id = job->array_id}))
+					   : cell_nil();
+	case JOB_COLUMN_UNEVEN_INDEXES:
+		return spec->array.runs.len > 0 && row->listing->view == &job_list_expanded_view
+			       ? array_cells_indexes(scratch, &spec->array)
+			       : cell_nil();
+	case JOB_COLUMN_REST_CANCELLED:
+		return cell_if(job_is_array(job), cell_bool(job->progress.rest_cancelled));
+	case JOB_COLUMN_STEP_WORKERS:
+		return step_workers_cell(scratch, row);
 	case JOB_COLUMN_GANG_NODES:
 		return cell_if(job_spec_is_gang(spec), cell_number(spec->nodes ? spec->nodes : 1));
 	case JOB_COLUMN_TASK_CPU:
@@ -646,13 +699,10 @@ static struct listing_cell step_cell(struct buffer *scratch, const void *context
 void job_rows_add_step(const struct director *d, struct listing_builder *listing,
 		       const struct job *parent, uint32_t i, bool may_skip)
 {
-	struct job step_view = *parent;
-	const struct job *job = parent->parallel_steps.len && parallel_select_step(&step_view, i)
-					? &step_view
-					: parent;
+	struct job storage;
+	const struct job *job = view_step(parent, i, &storage);
 	struct step_result result = step_results_at(job->step_results, i);
-	bool is_current = i == job->step && !job_state_is_ended(job->state) &&
-			  (job != parent || !parent->parallel_steps.len);
+	const bool is_current = is_current_step(parent, job, i);
 
 	if (job_skip_check(result.state, is_current && job_state_is_assigned(job->state)))
 		may_skip = false;

@@ -23,7 +23,7 @@ const struct job_entry *dependencies_find_same_name(const struct director *d, st
 
 	TAILQ_FOREACH_REVERSE(entry, &d->jobs.active.entries, job_entry_list, link)
 	{
-		if (entry->name_hash != hash ||
+		if ((name[0] && entry->name_hash != hash) ||
 		    strcmp(entry->flow->submitter->owner->key, owner.key) != 0)
 			continue;
 		if (job_numbers_of(d, &(struct job){.id = entry->id}) < below &&

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "core/base/bytes_ops.h"
 #include "core/base/text.h"
 #include "core/proto/rpc.h"
 #include "sched/director/control/context.h"
@@ -367,4 +368,31 @@ bool job_lookup_view(struct director *d, const char *text, struct job_view *view
 	const struct job_entry *entry = job_lookup_or_array(d, text, &index, reply);
 
 	return read_view(d, entry, index, view, reply);
+}
+
+bool job_lookup_number(const struct director *d, const char *text, struct job_view *view)
+{
+	const char *dot = strchr(text, '.');
+	char base[JOB_REF_LEN + 1];
+	uint32_t number;
+
+	if (!bytes_to_string(bytes_before(bytes_str(text), '.'), base, sizeof(base)) ||
+	    !job_number_parse(base, &number))
+		return false;
+	struct numbered_job found = match_number(d, number);
+
+	if (found.entry && !dot)
+		return job_view_read(d, found.entry, NO_ELEMENT, view);
+	if (dot)
+		found.array = found.entry ? job_index_as_array(&d->jobs, found.entry) : NULL;
+	if (!found.array || (dot && text_to_u32(dot + 1, &found.index) != OK) ||
+	    !job_array_contains(&found.array->range, found.index))
+		return false;
+	const struct job_entry *element =
+		job_index_find(&d->jobs, job_array_element_id(found.array->job, found.index));
+
+	if (element)
+		return job_view_read(d, element, NO_ELEMENT, view);
+	return found.index >= found.array->progress.next_index &&
+	       job_view_read(d, found.array->entry, found.index, view);
 }

@@ -30,5 +30,7 @@ struct job_entry *job_lookup_or_array(struct director *d, const char *text, uint
 /* Find and read any job. On false, the caller must not respond. */
 bool job_lookup_view(struct director *d, const char *text, struct job_view *view,
 		     const struct reply_target *reply);
+/* The same for nNUMBER and nNUMBER.INDEX only, and without a response. */
+bool job_lookup_number(const struct director *d, const char *text, struct job_view *view);
 /* Whether the job with the number 1 has left the history. */
 bool job_lookup_first_job_is_gone(const struct director *d);
