@@ -473,7 +473,7 @@ $(addprefix $(B)/,$(fuzzers)): $(B)/%: $(B)/test/fuzz/%.o $(HTTP) $(READER) $(fo
 	$(Q)$(CC) $(ALL_LDFLAGS) $(FUZZ_TARGET_LDFLAGS) -o $@ $(filter %.o,$^) $(HTTP) $(READER) $(call link,net) $(PKG_LIBS) $(READER_LIBS) $(HTTP_LIBS)
 $(B)/test/fuzz/%.o: ALL_CFLAGS += $(FUZZ_TARGET_CFLAGS)
 $(fuzzers:%=$(B)/test/fuzz/%.o): $(B)/flags/fuzzers
-$(B)/fuzz_upload_parts: $(patsubst %,$(B)/sched/archive/%.o,manifest pack_reader tree upload_index)
+$(B)/fuzz_upload_parts: $(patsubst %,$(B)/sched/archive/%.o,manifest pack_reader parallel tree upload_index)
 $(B)/fuzz_upload_parts: $(B)/sched/report/disk_room.o
 $(B)/fuzz_upload_parts: READER_LIBS += $(PACK_LIBS)
 $(B)/fuzz_input_bundle: $(patsubst %.c,$(B)/%.o,$(filter-out %/main.c %/attempt_files.c,$(wildcard sched/archive/*.c sched/report/*.c)))

@@ -1,7 +1,10 @@
-/* Decompresses a pack through a window, and delivers the ranges that overlap it. */
+/* Decompresses a pack through a window, and delivers the ranges that overlap it. Each reader takes the
+ * next pack from a common queue. Failures are printed once all readers have ended. */
 #include "sched/archive/pack_reader.h"
 
 #include <errno.h>
+#include <pthread.h>
+#include <stdatomic.h>
 #include <stdlib.h>
 #include <unistd.h>
 #include <zstd.h>
@@ -9,17 +12,38 @@
 #include "core/base/grow.h"
 #include "core/base/minmax.h"
 #include "core/base/must.h"
+#include "sched/archive/parallel.h"
 #include "sched/proto/files/blob_hash.h"
 #include "sched/report/report.h"
 
 #define WINDOW_BYTES (256u << 10)
 
+enum pack_outcome {
+	PACK_READ,
+	PACK_STOPPED, /* by a callback, or by another reader's failure */
+	PACK_UNREADABLE,
+	PACK_DAMAGED,
+	PACK_INVALID,
+};
+
+struct pack_queue {
+	const struct pack_set *set;
+	pack_piece_fn *deliver;
+	atomic_bool has_failed;
+	pthread_mutex_t lock;                /* guards `next` and the set */
+	const struct pack_range *next, *end; /* the ranges of the packs that no reader has taken */
+};
+
 struct pack_reader {
 	struct blob_hash hash;
-	ZSTD_DCtx *zstd;
-	pack_piece_fn *deliver;
+	struct pack_queue *queue;
 	void *context;
+	ZSTD_DCtx *zstd;
+	uint8_t *block, *window; /* WINDOW_BYTES each */
+	enum pack_outcome outcome;
+	int errnum; /* of PACK_UNREADABLE */
 
+	struct blob_id id;
 	int fd;
 	uint32_t head_size; /* 0 for an older pack, which has no head */
 	bool is_raw, is_invalid;
@@ -67,7 +91,7 @@ static bool deliver_window(struct pack_reader *r, struct bytes window)
 			.raw_fd = r->is_raw ? r->fd : -1,
 			.raw_offset = r->head_size + from};
 
-		if (!r->deliver(r->context, &piece))
+		if (!r->queue->deliver(r->context, &piece))
 			return false;
 	}
 	while (r->next < r->end && (uint64_t)r->next->offset + r->next->len <= end)
@@ -79,14 +103,13 @@ static bool deliver_window(struct pack_reader *r, struct bytes window)
 /* Stops after the last range, which bounds the work for a hostile pack. */
 static bool decompress(struct pack_reader *r, struct bytes data)
 {
-	static uint8_t window[WINDOW_BYTES];
 	ZSTD_inBuffer in = {data.data, data.len, 0};
 
 	for (bool more = true; more && r->next < r->end && !r->is_invalid;) {
-		ZSTD_outBuffer out = {window, sizeof(window), 0};
+		ZSTD_outBuffer out = {r->window, WINDOW_BYTES, 0};
 
 		r->is_invalid = ZSTD_isError(ZSTD_decompressStream(r->zstd, &out, &in));
-		if (!r->is_invalid && !deliver_window(r, bytes_of(window, out.pos)))
+		if (!r->is_invalid && !deliver_window(r, bytes_of(r->window, out.pos)))
 			return false;
 		more = in.pos < in.size || out.pos == out.size;
 	}
@@ -112,33 +135,114 @@ static bool take_block(struct pack_reader *r, struct bytes block, uint64_t offse
 }
 
 /* A short read counts as damage, so a block never ends within the start of the head or the body. */
-static bool read_blocks(struct pack_reader *r, const struct blob_id *id)
+static enum pack_outcome read_blocks(struct pack_reader *r)
 {
-	static uint8_t block[WINDOW_BYTES];
+	for (uint64_t offset = 0; offset < r->id.size; offset += WINDOW_BYTES) {
+		const size_t len = (size_t)min_u64(WINDOW_BYTES, r->id.size - offset);
+		const ssize_t n = pread(r->fd, r->block, len, (off_t)offset);
 
-	for (uint64_t offset = 0; offset < id->size; offset += sizeof(block)) {
-		const size_t len = (size_t)min_u64(sizeof(block), id->size - offset);
-		const ssize_t n = pread(r->fd, block, len, (off_t)offset);
-
-		if (n < 0 && errno != EIO)
-			return report("cannot read the upload: %s", strerror(errno));
+		if (n < 0 && errno != EIO) {
+			r->errnum = errno;
+			return PACK_UNREADABLE;
+		}
 		if (n != (ssize_t)len)
-			return report_damage("upload", id->hash);
-		if (!take_block(r, bytes_of(block, len), offset))
-			return false;
+			return PACK_DAMAGED;
+		if (r->queue->has_failed || !take_block(r, bytes_of(r->block, len), offset))
+			return PACK_STOPPED;
 	}
-	return blob_hash_matches(&r->hash) || report_damage("upload", id->hash);
+	if (!blob_hash_matches(&r->hash))
+		return PACK_DAMAGED;
+	return r->next == r->end && !r->is_invalid ? PACK_READ : PACK_INVALID;
 }
 
-static bool read_pack(struct pack_reader *r, const struct blob_id *id)
+static enum pack_outcome read_pack(struct pack_reader *r)
 {
-	blob_hash_init(&r->hash, id, BLOB_CHECK_HASHES);
+	blob_hash_init(&r->hash, &r->id, BLOB_CHECK_HASHES);
 	ZSTD_DCtx_reset(r->zstd, ZSTD_reset_session_only);
 	r->position = 0;
-	const bool is_intact = read_blocks(r, id);
+	const enum pack_outcome outcome = read_blocks(r);
 
 	blob_hash_fini(&r->hash);
-	return is_intact && ((r->next == r->end && !r->is_invalid) || report_invalid_upload());
+	return outcome;
+}
+
+/* The caller holds the lock. Packs arrive in the order of the queue, so no other could be read while
+ * this waits. */
+static bool take_pack(struct pack_reader *r)
+{
+	struct pack_queue *queue = r->queue;
+	const struct pack_set *set = queue->set;
+
+	if (queue->next == queue->end || queue->has_failed)
+		return false;
+	const uint32_t part = queue->next->part;
+
+	if (set->await_part && !set->await_part(part)) {
+		queue->has_failed = true;
+		return false;
+	}
+	r->id = blob_parts_at(&set->parts, part, 0);
+	r->fd = set->fds[part];
+	r->next = queue->next;
+	while (queue->next < queue->end && queue->next->part == part)
+		queue->next++;
+	r->end = queue->next;
+	return true;
+}
+
+static void *read_packs(void *context)
+{
+	struct pack_reader *r = context;
+
+	while (r->outcome == PACK_READ) {
+		pthread_mutex_lock(&r->queue->lock);
+		const bool has_pack = take_pack(r);
+
+		pthread_mutex_unlock(&r->queue->lock);
+		if (!has_pack)
+			return NULL;
+		r->outcome = read_pack(r);
+	}
+	r->queue->has_failed = true;
+	return NULL;
+}
+
+static void reader_init(struct pack_reader *r, struct pack_queue *queue, void *context)
+{
+	*r = (struct pack_reader){.queue = queue,
+				  .context = context,
+				  .zstd = ZSTD_createDCtx(),
+				  .block = must_malloc(WINDOW_BYTES),
+				  .window = must_malloc(WINDOW_BYTES)};
+	must(r->zstd);
+	ZSTD_DCtx_setParameter(r->zstd, ZSTD_d_windowLogMax, PACK_WINDOW_LOG);
+}
+
+static void reader_fini(struct pack_reader *r)
+{
+	ZSTD_freeDCtx(r->zstd);
+	free(r->block);
+	free(r->window);
+}
+
+static void report_first_failure(const struct pack_reader *readers, uint32_t count)
+{
+	for (const struct pack_reader *r = readers; r < readers + count; r++) {
+		switch (r->outcome) {
+		case PACK_READ:
+		case PACK_STOPPED:
+			continue;
+		case PACK_UNREADABLE:
+			report("cannot read the upload: %s", strerror(r->errnum));
+			return;
+		case PACK_DAMAGED:
+			report_damage("upload", r->id.hash);
+			return;
+		case PACK_INVALID:
+			report_invalid_upload();
+			return;
+		}
+	}
 }
 
 static int compare_ranges(const void *left, const void *right)
@@ -151,31 +255,27 @@ static int compare_ranges(const void *left, const void *right)
 }
 
 bool pack_set_read(const struct pack_set *set, struct pack_ranges *ranges, pack_piece_fn *deliver,
-		   void *context)
+		   void *const *contexts, uint32_t count)
 {
 	if (ranges->count == 0)
 		return true;
-	struct pack_reader r = {.zstd = ZSTD_createDCtx(),
-				.deliver = deliver,
-				.context = context,
-				.end = ranges->items};
-	const struct pack_range *last = ranges->items + ranges->count;
-	bool ok = true;
+	struct pack_queue queue = {.set = set,
+				   .deliver = deliver,
+				   .lock = PTHREAD_MUTEX_INITIALIZER,
+				   .next = ranges->items,
+				   .end = ranges->items + ranges->count};
+	struct pack_reader readers[PARALLEL_THREADS_MAX];
+	void *arguments[PARALLEL_THREADS_MAX];
 
-	must(r.zstd);
-	ZSTD_DCtx_setParameter(r.zstd, ZSTD_d_windowLogMax, PACK_WINDOW_LOG);
+	must(count <= PARALLEL_THREADS_MAX);
 	qsort(ranges->items, ranges->count, sizeof(*ranges->items), compare_ranges);
-	while (ok && r.end < last) {
-		const uint32_t part = r.end->part;
-		const struct blob_id id = blob_parts_at(&set->parts, part, 0);
-
-		r.next = r.end;
-		while (r.end < last && r.end->part == part)
-			r.end++;
-		ok = !set->await_part || set->await_part(part);
-		r.fd = set->fds[part];
-		ok = ok && read_pack(&r, &id);
+	for (uint32_t i = 0; i < count; i++) {
+		reader_init(&readers[i], &queue, contexts[i]);
+		arguments[i] = &readers[i];
 	}
-	ZSTD_freeDCtx(r.zstd);
-	return ok;
+	parallel_run(read_packs, arguments, count);
+	report_first_failure(readers, count);
+	for (uint32_t i = 0; i < count; i++)
+		reader_fini(&readers[i]);
+	return !queue.has_failed;
 }

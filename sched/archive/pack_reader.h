@@ -37,8 +37,9 @@ typedef bool pack_piece_fn(void *context, const struct pack_piece *piece);
 /* Returns false, and prints nothing, if an extent names a pack that is not in the set. */
 bool pack_ranges_add(struct pack_ranges *ranges, const struct pack_set *set, struct bytes extents,
 		     uint32_t file);
-/* Sorts the ranges. What was delivered can be trusted only once this has returned true. */
+/* Sorts the ranges. What was delivered can be trusted only once this has returned true.
+ * Each of the `count` contexts may get a thread (parallel.h), so with several, `deliver` must print nothing. */
 bool pack_set_read(const struct pack_set *set, struct pack_ranges *ranges, pack_piece_fn *deliver,
-		   void *context);
+		   void *const *contexts, uint32_t count);
 /* These print why an upload cannot be unpacked, and return false. */
 bool report_invalid_upload(void);

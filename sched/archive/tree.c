@@ -69,7 +69,7 @@ bool tree_load_manifest(struct tree *tree)
 	tree->manifest = bytes_of(manifest, size);
 	const bool ok =
 		(pack_ranges_add(&ranges, &tree->packs, extents, 0) || report_invalid_upload()) &&
-		pack_set_read(&tree->packs, &ranges, copy_piece, manifest);
+		pack_set_read(&tree->packs, &ranges, copy_piece, (void *[]){manifest}, 1);
 
 	free(ranges.items);
 	return ok && count_entries(tree);

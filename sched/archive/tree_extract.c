@@ -1,10 +1,13 @@
-/* Creates the directories, then the files in the order of the packs, and then the links. */
+/* Creates the directories, then the files in the order of the packs, and then the links.
+ * Several extractors write the files of a large tree, each from another pack. */
 #include "sched/archive/tree_extract.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
 #include <linux/fs.h>
+#include <pthread.h>
+#include <stdatomic.h>
 #include <stdlib.h>
 #include <sys/ioctl.h>
 #include <sys/stat.h>
@@ -12,28 +15,36 @@
 
 #include "core/base/bytes_ops.h"
 #include "core/base/grow.h"
+#include "core/base/must.h"
 #include "core/os/fd.h"
 #include "sched/archive/digest.h"
 #include "sched/archive/file_digest.h"
+#include "sched/archive/parallel.h"
 #include "sched/report/disk_room.h"
 #include "sched/report/report.h"
 
 /* Sharing fewer blocks costs more than writing them. */
-#define CLONE_MIN       (64u << 10)
-#define DIRECTORY_FLAGS (O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)
-#define FILE_FLAGS      (O_RDWR | O_NOFOLLOW | O_CLOEXEC)
+#define CLONE_MIN (64u << 10)
+#define CLONE_MAX (256u << 10)
+/* A smaller tree takes too little time to be worth a thread's 2 MiB. */
+#define PARALLEL_SIZE_MIN (16u << 20)
+#define DIRECTORY_FLAGS   (O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)
+#define FILE_FLAGS        (O_RDWR | O_NOFOLLOW | O_CLOEXEC)
 
 struct entry_state {
-	uint64_t unwritten;
-	uint32_t position; /* in the manifest */
+	_Atomic uint64_t unwritten; /* lowered after each write */
+	uint32_t position;          /* in the manifest */
 	bool created;
 };
 
 struct tree_extractor {
 	const struct tree *tree;
 	struct entry_state *states;
+	pthread_mutex_t *open_lock; /* for files that other extractors may be creating */
 	mode_t umask;
 	bool can_clone;
+	uint8_t *cloned; /* CLONE_MAX bytes */
+	int errnum;      /* of the first failure, which concerns `name` */
 
 	/* The selected entry. */
 	uint32_t index;
@@ -48,13 +59,22 @@ struct tree_extractor {
 	int parent_fd;
 };
 
-static bool failed(const struct tree_extractor *e)
+static bool failed(struct tree_extractor *e)
 {
+	if (e->errnum == 0)
+		e->errnum = errno;
+	return false;
+}
+
+static void report_failure(const struct tree_extractor *e)
+{
+	errno = e->errnum;
 	if (errno != ENOTDIR && errno != ELOOP)
-		return report_errno("unpack ", e->name);
-	return report("cannot unpack %s: a file or symbolic link is in place of a directory, and "
-		      "links are not followed",
-		      e->name);
+		report_errno("unpack ", e->name);
+	else
+		report("cannot unpack %s: a file or symbolic link is in place of a directory, and "
+		       "links are not followed",
+		       e->name);
 }
 
 static bool close_file(struct tree_extractor *e)
@@ -81,7 +101,8 @@ static bool open_parent(struct tree_extractor *e, struct bytes parent)
 
 		bytes_to_string(part, component, sizeof(component));
 		e->parent_fd = openat(above, component, DIRECTORY_FLAGS);
-		if (e->parent_fd < 0 && errno == ENOENT && mkdirat(above, component, 0777) == 0)
+		if (e->parent_fd < 0 && errno == ENOENT &&
+		    (mkdirat(above, component, 0777) == 0 || errno == EEXIST))
 			e->parent_fd = openat(above, component, DIRECTORY_FLAGS);
 		fd_close(above);
 	}
@@ -131,6 +152,18 @@ static bool open_file(struct tree_extractor *e, bool in_one_piece)
 	return e->fd >= 0 || failed(e);
 }
 
+/* If only this piece is unwritten, no other extractor opens the file any more. */
+static bool open_for_piece(struct tree_extractor *e, const struct pack_piece *piece)
+{
+	if (piece->data.len == e->states[e->index].unwritten)
+		return open_file(e, true);
+	pthread_mutex_lock(e->open_lock);
+	const bool ok = open_file(e, false);
+
+	pthread_mutex_unlock(e->open_lock);
+	return ok;
+}
+
 static bool finish_file(struct tree_extractor *e)
 {
 	const size_t count = e->entry.extents.len / EXTENT_SIZE;
@@ -147,8 +180,7 @@ static bool finish_file(struct tree_extractor *e)
 	return close_file(e);
 }
 
-static bool write_at(const struct tree_extractor *e, const uint8_t *data, size_t len,
-		     uint64_t offset)
+static bool write_at(struct tree_extractor *e, const uint8_t *data, size_t len, uint64_t offset)
 {
 	if (!disk_room_take(len))
 		return failed(e);
@@ -166,15 +198,14 @@ static bool write_at(const struct tree_extractor *e, const uint8_t *data, size_t
 static bool clone_blocks(struct tree_extractor *e, const struct pack_piece *piece, size_t start,
 			 size_t len)
 {
-	static uint8_t block[256 << 10];
 	const struct file_clone_range range = {.src_fd = piece->raw_fd,
 					       .src_offset = piece->raw_offset + start,
 					       .src_length = len,
 					       .dest_offset = piece->file_offset + start};
 
-	e->can_clone = len <= sizeof(block) && ioctl(e->fd, FICLONERANGE, &range) == 0 &&
-		       pread(e->fd, block, len, (off_t)range.dest_offset) == (ssize_t)len &&
-		       memcmp(block, piece->data.data + start, len) == 0;
+	e->can_clone = len <= CLONE_MAX && ioctl(e->fd, FICLONERANGE, &range) == 0 &&
+		       pread(e->fd, e->cloned, len, (off_t)range.dest_offset) == (ssize_t)len &&
+		       memcmp(e->cloned, piece->data.data + start, len) == 0;
 	return e->can_clone;
 }
 
@@ -204,15 +235,19 @@ static bool write_piece(void *context, const struct pack_piece *piece)
 		if (!close_file(e))
 			return false;
 		decode_entry(e, piece->file);
-		if (!enter_entry(e) || !open_file(e, piece->data.len == state->unwritten))
+		if (!enter_entry(e) || !open_for_piece(e, piece))
 			return false;
 	}
-	state->unwritten -= piece->data.len;
-	return write_or_clone(e, piece) && (state->unwritten > 0 || finish_file(e));
+	if (!write_or_clone(e, piece))
+		return false;
+	const bool is_last =
+		atomic_fetch_sub(&state->unwritten, piece->data.len) == piece->data.len;
+
+	return !is_last || finish_file(e);
 }
 
 /* Directories stay writable, so that they can be filled and removed. */
-static bool create_directory(const struct tree_extractor *e)
+static bool create_directory(struct tree_extractor *e)
 {
 	struct stat st;
 
@@ -226,7 +261,7 @@ static bool create_directory(const struct tree_extractor *e)
 	return S_ISDIR(st.st_mode) || failed(e);
 }
 
-static bool create_link(const struct tree_extractor *e)
+static bool create_link(struct tree_extractor *e)
 {
 	char target[PATH_MAX];
 
@@ -279,26 +314,54 @@ static bool finish_entries(struct tree_extractor *e, mode_t type)
 	return true;
 }
 
+static bool write_files(struct tree_extractor *extractors, uint32_t count,
+			struct pack_ranges *ranges)
+{
+	void *contexts[PARALLEL_THREADS_MAX];
+
+	for (uint32_t i = 0; i < count; i++)
+		contexts[i] = &extractors[i];
+	bool ok = pack_set_read(&extractors->tree->packs, ranges, write_piece, contexts, count);
+
+	/* One may still have a file open that another has finished. */
+	for (uint32_t i = 0; ok && i < count; i++)
+		ok = close_file(&extractors[i]);
+	return ok;
+}
+
 bool tree_extract(const struct tree *tree)
 {
-	struct tree_extractor e = {
-		.tree = tree,
-		.states = grow_resize(NULL, tree->entry_count + 1, sizeof(struct entry_state)),
-		.umask = umask(0),
-		.can_clone = true,
-		.fd = -1,
-		.parent_fd = -1};
+	const uint32_t count = tree->size >= PARALLEL_SIZE_MIN ? parallel_thread_count() : 1;
+	struct tree_extractor extractors[PARALLEL_THREADS_MAX], *first = &extractors[0];
+	struct entry_state *states = grow_resize(NULL, tree->entry_count + 1, sizeof(*states));
+	pthread_mutex_t open_lock = PTHREAD_MUTEX_INITIALIZER;
 	struct pack_ranges ranges = {0};
+	const mode_t mask = umask(0);
 
-	umask(e.umask);
-	const bool ok = plan_entries(&e, &ranges) &&
-			pack_set_read(&tree->packs, &ranges, write_piece, &e) &&
-			finish_entries(&e, S_IFLNK) && finish_entries(&e, S_IFDIR);
+	umask(mask);
+	for (uint32_t i = 0; i < count; i++)
+		extractors[i] = (struct tree_extractor){.tree = tree,
+							.states = states,
+							.open_lock = &open_lock,
+							.umask = mask,
+							.can_clone = true,
+							.cloned = must_malloc(CLONE_MAX),
+							.fd = -1,
+							.parent_fd = -1};
+	const bool ok = plan_entries(first, &ranges) && write_files(extractors, count, &ranges) &&
+			finish_entries(first, S_IFLNK) && finish_entries(first, S_IFDIR);
+	bool is_reported = false;
 
-	(void)close_file(&e);
-	fd_close(e.parent_fd);
+	for (struct tree_extractor *e = first; e < first + count; e++) {
+		if (e->errnum != 0 && !is_reported)
+			report_failure(e);
+		is_reported = is_reported || e->errnum != 0;
+		fd_close(e->fd);
+		fd_close(e->parent_fd);
+		free(e->cloned);
+	}
 	free(ranges.items);
-	free(e.states);
+	free(states);
 	return ok;
 }
 

@@ -2,6 +2,7 @@
 #include "sched/report/disk_room.h"
 
 #include <errno.h>
+#include <stdatomic.h>
 
 #include "core/os/disk_capacity.h"
 #include "sched/proto/files/disk_reserve.h"
@@ -29,11 +30,10 @@ bool disk_has_room(int fd, uint64_t size)
 
 bool disk_room_take(uint64_t size)
 {
-	static uint64_t unchecked_bytes, allowance = UNCHECKED_BYTES_MIN;
+	static _Atomic uint64_t unchecked_bytes, allowance = UNCHECKED_BYTES_MIN;
 	struct disk_capacity disk;
 
-	unchecked_bytes += size;
-	if (unchecked_bytes <= allowance)
+	if (atomic_fetch_add(&unchecked_bytes, size) + size <= allowance)
 		return true;
 	unchecked_bytes = 0;
 	if (!disk_capacity_read_path(".", &disk))

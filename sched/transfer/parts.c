@@ -45,7 +45,8 @@ static enum blob_state want_members(struct transfer *t, struct part_list *list, 
 	}
 	list->progress =
 		(struct part_progress){fetches + awaited > 0 ? list->parts.count : 0, ready};
-	if (staged > 0 && fetches + awaited == 0)
+	/* A cache stages only what arrived before its marker was written. An early start needs those. */
+	if (staged > 0 && (fetches + awaited == 0 || t->table.is_cache))
 		staging_sync(t, list->root.uid);
 	return checks > 0 || (staged > 0 && worst == BLOB_READY) ? BLOB_PENDING : worst;
 }
