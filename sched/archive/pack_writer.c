@@ -1,4 +1,4 @@
-/* Builds two packs at a time, in memory. */
+/* Builds two packs at a time, in memory, while a third is sent. */
 #include "sched/archive/pack_writer.h"
 
 #include <errno.h>
@@ -60,24 +60,35 @@ uint32_t pack_average_size(uint64_t upload_size)
 	return size;
 }
 
+static void open_pack_init(struct open_pack *pack)
+{
+	buffer_init(&pack->body, PREPARE_MESSAGE_MAX);
+	buffer_init(&pack->segments, PACK_HEAD_SIZE_MAX);
+}
+
+static void open_pack_fini(struct open_pack *pack)
+{
+	buffer_fini(&pack->body);
+	buffer_fini(&pack->segments);
+}
+
 void pack_writer_init(struct pack_writer *w, struct upload_index *index, uint32_t average_size)
 {
 	*w = (struct pack_writer){.index = index,
 				  .average_size = average_size,
-				  .zstd = ZSTD_createCCtx(),
+				  .ended.zstd = ZSTD_createCCtx(),
 				  .trial = ZSTD_createCCtx()};
-	must(w->zstd && w->trial);
+	must(w->ended.zstd && w->trial);
 	/* The CLI reads nothing while it sends a pack. With room for the next, as far as the system
 	 * allows, packing goes on meanwhile. */
 	(void)setsockopt(STDIN_FILENO, SOL_SOCKET, SO_SNDBUF, &(int){PACK_AVERAGE_MIN},
 			 sizeof(int));
-	ZSTD_CCtx_setParameter(w->zstd, ZSTD_c_compressionLevel, ZSTD_LEVEL);
-	ZSTD_CCtx_setParameter(w->zstd, ZSTD_c_windowLog, PACK_WINDOW_LOG);
-	buffer_init(&w->raw.body, PREPARE_MESSAGE_MAX);
-	buffer_init(&w->raw.segments, PACK_HEAD_SIZE_MAX);
-	buffer_init(&w->mixed.body, PREPARE_MESSAGE_MAX);
-	buffer_init(&w->mixed.segments, PACK_HEAD_SIZE_MAX);
-	buffer_init(&w->frame, PREPARE_MESSAGE_MAX);
+	ZSTD_CCtx_setParameter(w->ended.zstd, ZSTD_c_compressionLevel, ZSTD_LEVEL);
+	ZSTD_CCtx_setParameter(w->ended.zstd, ZSTD_c_windowLog, PACK_WINDOW_LOG);
+	open_pack_init(&w->raw);
+	open_pack_init(&w->mixed);
+	open_pack_init(&w->ended.pack);
+	buffer_init(&w->ended.frame, PREPARE_MESSAGE_MAX);
 }
 
 static uint8_t *reserve(struct buffer *buffer, size_t len)
@@ -93,12 +104,13 @@ static uint8_t *reserve(struct buffer *buffer, size_t len)
 
 /* Returns the body to store. A compressed one is a single segment, because nodes must be able to
  * check it without zstd. Hashing that is not worth a small saving. */
-static struct bytes try_to_compress(struct pack_writer *w, struct open_pack *pack)
+static struct bytes try_to_compress(struct ended_pack *ended)
 {
+	struct open_pack *pack = &ended->pack;
 	const struct bytes raw = buffer_bytes(&pack->body);
 	const size_t room = ZSTD_compressBound(raw.len);
-	uint8_t *frame = reserve(&w->frame, room);
-	const size_t len = ZSTD_compress2(w->zstd, frame, room, raw.data, raw.len);
+	uint8_t *frame = reserve(&ended->frame, room);
+	const size_t len = ZSTD_compress2(ended->zstd, frame, room, raw.data, raw.len);
 
 	must(!ZSTD_isError(len));
 	if (len > raw.len + pack->segments.len - raw.len / SAVING_DIVISOR)
@@ -110,25 +122,54 @@ static struct bytes try_to_compress(struct pack_writer *w, struct open_pack *pac
 	return bytes_of(frame, len);
 }
 
-static void end_pack(struct pack_writer *w, struct open_pack *pack)
+static void *send_pack(void *context)
 {
+	struct ended_pack *ended = context;
+	struct open_pack *pack = &ended->pack;
+	struct indexed_pack *result = &ended->result;
+	const struct bytes body =
+		ended->is_raw ? buffer_bytes(&pack->body) : try_to_compress(ended);
 	AUTO_BUFFER head = BUFFER_INIT(PACK_HEAD_SIZE_MAX);
+
+	pack_head_encode(buffer_bytes(&pack->segments), body,
+			 ended->is_raw ? PACK_ALIGNMENT : PACK_HEAD_ALIGNMENT, &head);
+	*result = (struct indexed_pack){.size = head.len + body.len, .raw_size = pack->raw_size};
+	crypto_generichash(result->hash, sizeof(result->hash), head.data, head.len, NULL, 0);
+	send_pieces(PREPARE_PART, buffer_bytes(&head), body);
+	return NULL;
+}
+
+/* Enters the ended pack in the index once it is sent, and empties it. */
+static void await_ended_pack(struct pack_writer *w)
+{
+	struct open_pack *pack = &w->ended.pack;
 
 	if (!pack->is_open)
 		return;
-	const bool is_raw = pack == &w->raw;
-	const struct bytes body = is_raw ? buffer_bytes(&pack->body) : try_to_compress(w, pack);
-	struct indexed_pack *indexed = &w->index->packs[pack->number];
-
-	pack_head_encode(buffer_bytes(&pack->segments), body,
-			 is_raw ? PACK_ALIGNMENT : PACK_HEAD_ALIGNMENT, &head);
-	*indexed = (struct indexed_pack){.size = head.len + body.len, .raw_size = pack->raw_size};
-	crypto_generichash(indexed->hash, sizeof(indexed->hash), head.data, head.len, NULL, 0);
-	send_pieces(PREPARE_PART, buffer_bytes(&head), body);
+	if (w->ended.has_thread)
+		pthread_join(w->ended.thread, NULL);
+	w->index->packs[pack->number] = w->ended.result;
 	buffer_clear(&pack->body);
 	buffer_clear(&pack->segments);
 	pack->raw_size = 0;
 	pack->is_open = false;
+}
+
+static void end_pack(struct pack_writer *w, struct open_pack *pack)
+{
+	struct ended_pack *ended = &w->ended;
+
+	if (!pack->is_open)
+		return;
+	await_ended_pack(w);
+	const struct open_pack empty = ended->pack;
+
+	ended->pack = *pack;
+	ended->is_raw = pack == &w->raw;
+	*pack = empty;
+	ended->has_thread = pthread_create(&ended->thread, NULL, send_pack, ended) == 0;
+	if (!ended->has_thread) /* at the user's limit on processes */
+		send_pack(ended);
 }
 
 /* Far cheaper than a trial. */
@@ -220,15 +261,16 @@ void pack_writer_flush(struct pack_writer *w)
 {
 	end_pack(w, &w->mixed);
 	end_pack(w, &w->raw);
+	await_ended_pack(w);
 }
 
 void pack_writer_fini(struct pack_writer *w)
 {
-	ZSTD_freeCCtx(w->zstd);
+	await_ended_pack(w);
+	ZSTD_freeCCtx(w->ended.zstd);
 	ZSTD_freeCCtx(w->trial);
-	buffer_fini(&w->raw.body);
-	buffer_fini(&w->raw.segments);
-	buffer_fini(&w->mixed.body);
-	buffer_fini(&w->mixed.segments);
-	buffer_fini(&w->frame);
+	open_pack_fini(&w->raw);
+	open_pack_fini(&w->mixed);
+	open_pack_fini(&w->ended.pack);
+	buffer_fini(&w->ended.frame);
 }

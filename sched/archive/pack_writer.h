@@ -3,6 +3,7 @@
  * If the CLI has gone, the process ends. */
 #pragma once
 
+#include <pthread.h>
 #include <zstd.h>
 
 #include "sched/archive/upload_index.h"
@@ -17,13 +18,24 @@ struct open_pack {
 	bool is_open;
 };
 
+/* A thread compresses and sends it, while the next files are read. */
+struct ended_pack {
+	struct open_pack pack;
+	bool is_raw;
+	ZSTD_CCtx *zstd;
+	struct buffer frame; /* the compressed body */
+	struct indexed_pack result;
+	pthread_t thread;
+	bool has_thread;
+};
+
 struct pack_writer {
 	struct upload_index *index;
 	uint32_t average_size;
 	struct open_pack raw;   /* chunks that do not compress */
 	struct open_pack mixed; /* the others; it is compressed if that pays */
-	struct buffer frame;    /* the compressed body */
-	ZSTD_CCtx *zstd, *trial;
+	struct ended_pack ended;
+	ZSTD_CCtx *trial;
 };
 
 /* Larger packs keep the number of parts down in a large upload. */
@@ -36,5 +48,6 @@ void pack_writer_add(struct pack_writer *w, struct indexed_chunk *chunk,
 void pack_writer_flush(struct pack_writer *w);
 void pack_writer_fini(struct pack_writer *w);
 
+/* Not between pack_writer_add() and the next flush, because a pack may be on its way. */
 void cli_send(enum prepare_message kind, struct bytes body);
 void cli_receive(void *answer, size_t len);
