@@ -276,7 +276,8 @@ static bool prepare_tmpdir(struct launch_plan *plan)
 
 /* Its jobs may have run under another uid, if the keeper was started differently then. The sticky bit
  * shows that it was made for another user than the keeper's, who may not have taken it over yet. */
-static bool cache_suits_user(const struct launch_plan *plan, const char *guard, const char *inner)
+static bool cache_suits_user(const struct launch_plan *plan, const char *guard, const char *inner,
+			     mode_t *mode)
 {
 	struct stat outer, st;
 
@@ -284,6 +285,7 @@ static bool cache_suits_user(const struct launch_plan *plan, const char *guard, 
 		return false;
 	if (((outer.st_mode & S_ISVTX) != 0) != plan->switches_user)
 		return false;
+	*mode = st.st_mode & ALLPERMS;
 	return st.st_uid == file_owner() || (plan->switches_user && st.st_uid == plan->user.uid);
 }
 
@@ -324,6 +326,7 @@ static bool prepare_cache(struct launch_plan *plan)
 	const size_t data_len = job_dirs_data_length(spawn->stdout_path);
 	char *guard = plan->cache_guard;
 	char inner[sizeof(plan->cache)];
+	mode_t mode = 0;
 
 	snprintf(guard, sizeof(plan->cache_guard), "%.*s/spool/%s", (int)data_len,
 		 spawn->stdout_path, spawn->cache_name);
@@ -335,14 +338,14 @@ static bool prepare_cache(struct launch_plan *plan)
 		job_dirs_watch_marker(plan->inotify_fd, guard);
 		return true;
 	}
-	plan->is_cache_new = !cache_suits_user(plan, guard, inner);
+	plan->is_cache_new = !cache_suits_user(plan, guard, inner, &mode);
 	if (plan->is_cache_new && !create_cache(plan, guard, inner))
 		return false;
 	if (plan->switches_user)
 		job_dirs_allow_traversal(guard, data_len);
 	if (plan->switches_user && !plan->isolated && !hand_over_guarded(plan, guard, inner))
 		return false;
-	if (!plan->isolated)
+	if (!plan->isolated && (plan->is_cache_new || mode != 0700))
 		(void)!chmod(inner, 0700); /* `cp -a` may have changed it */
 	memcpy(plan->cache, inner, sizeof(inner));
 	return true;

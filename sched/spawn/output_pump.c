@@ -129,11 +129,13 @@ static void discard_if_removed(struct output_pump *p, uint32_t stream)
 /* `len` is at most OUTPUT_TAIL_MAX. */
 static void add_lost_bytes(struct output_pump *p, uint32_t stream, const uint8_t *bytes, size_t len)
 {
+	p->lost_bytes[stream] += len;
+	if (p->lost_tail == NULL)
+		return;
 	uint8_t *tail = p->lost_tail[stream];
 
 	memmove(tail, tail + len, OUTPUT_TAIL_MAX - len);
 	memcpy(tail + OUTPUT_TAIL_MAX - len, bytes, len);
-	p->lost_bytes[stream] += len;
 }
 
 void output_pump_copy_lost_tail(const struct output_pump *p, uint32_t stream, struct buffer *out)

@@ -29,7 +29,8 @@ struct output_pump {
 	bool running;
 	bool is_discarding[STREAM_COUNT];  /* the file has failed */
 	uint64_t lost_bytes[STREAM_COUNT]; /* that could not be stored, at the end of the stream */
-	uint8_t lost_tail[STREAM_COUNT][OUTPUT_TAIL_MAX]; /* ends with the last of those */
+	/* Optional, and borrowed, so that a pump is cheap to move: for each stream, the last of those. */
+	uint8_t (*lost_tail)[OUTPUT_TAIL_MAX];
 	pthread_t thread;
 };
 
@@ -50,7 +51,7 @@ static inline bool output_pump_is_waiting(const struct output_pump *p, uint32_t 
 {
 	return atomic_load(&p->is_waiting[stream]);
 }
-/* After output_pump_close(): replace the content of `out` with the end of the lost bytes. */
+/* After output_pump_close(), with `lost_tail` set: replace the content of `out` with the last lost bytes. */
 void output_pump_copy_lost_tail(const struct output_pump *p, uint32_t stream, struct buffer *out);
 /* Whether both pipes are empty. */
 bool output_pump_is_empty(const struct output_pump *p);

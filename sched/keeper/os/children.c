@@ -289,6 +289,7 @@ static void add_running_child(struct children *c, struct child *child,
 	if (result->supervisor != 0)
 		launcher_client_add_job(c->launcher_client, child->token, child->launcher_fd);
 	child->pump = result->pump;
+	child->pump.lost_tail = child->lost_tail;
 	child->notice = result->notice;
 	child->supervisor_status = result->supervisor_status;
 	child->parts = result->parts;

@@ -79,6 +79,7 @@ struct child {
 	/* "" unless the keeper has made it for this attempt. */
 	char private_workdir[KEEPER_TEXT_MAX];
 	struct output_pump pump;
+	uint8_t lost_tail[STREAM_COUNT][OUTPUT_TAIL_MAX]; /* the pump's */
 	struct output_watch output;
 	uint64_t flowing_us;            /* when its large output last had room to grow */
 	struct deadline_notice *notice; /* may be NULL */
