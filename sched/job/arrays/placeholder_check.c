@@ -13,6 +13,9 @@
 #define NAME_SEARCHES_MAX 64u
 /* Shorter words differ by one letter from too many others. */
 #define SIMILAR_LENGTH_MIN 4u
+/* Of an argument in a message. */
+#define SHOWN_ARGUMENT_MAX 120u
+#define ELLIPSIS           "…"
 
 /* Whether the table has several columns that it calls `name`. */
 static bool is_repeated(struct bytes name, const struct columns *columns)
@@ -219,10 +222,32 @@ static bool refuse_unreadable_variable(struct input_table *table, struct bytes n
 				BYTES_ARG(input_table_excerpt(name)), BYTES_ARG(name));
 }
 
+struct shown_argument {
+	char s[SHOWN_ARGUMENT_MAX + 2 * sizeof(ELLIPSIS)];
+};
+
+/* Of a long argument, the part around the placeholder. */
+static struct shown_argument show_argument(const struct misplaced_column *misplaced)
+{
+	const struct bytes whole = misplaced->argument;
+	const size_t name_start = (size_t)(misplaced->name.data - whole.data);
+	size_t start = 0;
+	struct shown_argument shown = {""};
+
+	if (whole.len > SHOWN_ARGUMENT_MAX && name_start > SHOWN_ARGUMENT_MAX / 2)
+		start = text_prefix(whole, name_start - SHOWN_ARGUMENT_MAX / 2).len;
+	const struct bytes part =
+		text_prefix(bytes_of(whole.data + start, whole.len - start), SHOWN_ARGUMENT_MAX);
+
+	text_append(shown.s, sizeof(shown.s), "%s%.*s%s", start > 0 ? ELLIPSIS : "",
+		    BYTES_ARG(part), start + part.len < whole.len ? ELLIPSIS : "");
+	return shown;
+}
+
 static bool refuse_misplaced(struct input_table *table, const struct misplaced_column *misplaced)
 {
 	const struct bytes name = input_table_excerpt(misplaced->name);
-	const struct bytes argument = input_table_excerpt(misplaced->argument);
+	const struct shown_argument argument = show_argument(misplaced);
 	const struct column_variable variable = column_variable(misplaced->name);
 
 	if (misplaced->is_script && misplaced->argument.len == misplaced->name.len + strlen("{}"))
@@ -232,16 +257,16 @@ static bool refuse_misplaced(struct input_table *table, const struct misplaced_c
 					BYTES_ARG(name), variable.s);
 	if (misplaced->is_script)
 		return input_table_fail(table,
-					"{%.*s} in the script `%.*s` would run a value as code; "
+					"{%.*s} in the script `%s` would run a value as code; "
 					"write \"$%s\" in its place",
-					BYTES_ARG(name), BYTES_ARG(argument), variable.s);
+					BYTES_ARG(name), argument.s, variable.s);
 	return input_table_fail(
 		table,
-		"{%.*s} in `%.*s` is beside spaces, quotes or brackets, where a "
+		"{%.*s} in `%s` is beside spaces, quotes or brackets, where a "
 		"value could run as code. In code, read the variable %s. For text, "
 		"put the whole argument in a column, or let a shell join it: `sh -c "
 		"'PROGRAM \"TEXT $%s\"'`",
-		BYTES_ARG(name), BYTES_ARG(argument), variable.s, variable.s);
+		BYTES_ARG(name), argument.s, variable.s, variable.s);
 }
 
 struct column_list {
