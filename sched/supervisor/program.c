@@ -31,9 +31,12 @@ static const char *advice_for(const char *program, int errnum, bool is_in_image)
 			       : "";
 	if (errnum != ENOENT)
 		return "";
-	return is_file ? "; to run the job's own file, put ./ before its name"
-		       : "; install it on the worker, use an --image that has it, or pass your "
-			 "PATH with --env PATH";
+	if (is_file)
+		return "; to run the job's own file, put ./ before its name";
+	if (getenv("WITAN_ARRAY")) /* the summary of its failures has the advice once */
+		return "";
+	return "; install it on the worker, use an --image that has it, or pass your PATH with "
+	       "--env PATH";
 }
 
 void program_exec(char *const *argv, bool is_in_image)
