@@ -36,6 +36,9 @@
 #define KEEPER_LINGER_MS              600000u
 #define KEEPER_FIRST_AGENT_TIMEOUT_MS 10000u
 
+#define CODE_NOT_EXECUTED             126 /* as in the shell */
+#define CODE_NOT_FOUND                127
+
 struct keeper_config {
 	uint64_t now_us;
 	int32_t pid;           /* the keeper's own, reported to the agent */

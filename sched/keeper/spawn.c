@@ -11,9 +11,6 @@
 #include "sched/proto/exec/session_argv.h"
 #include "sched/proto/os_error.h"
 
-#define CODE_NOT_EXECUTED 126 /* as in the shell */
-#define CODE_NOT_FOUND    127
-
 /* The result is valid until the next use of `scratch`. */
 static struct bytes encode_files(struct buffer *scratch, const struct job_files *files)
 {

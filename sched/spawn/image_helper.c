@@ -26,18 +26,43 @@ static const char *const tools[] = {"skopeo", "umoci", "curl", "gzip"};
 
 static_assert(sizeof(tools) / sizeof(*tools) == IMAGE_TOOL_COUNT);
 
-bool image_helper_has_tools(bool is_for_another_user)
+static bool has_tools(void)
 {
 	bool has_required = true;
 
 	for (size_t i = 0; i < IMAGE_TOOL_COUNT; i++) {
-		struct program_search search = {.name = tools[i],
-						.is_for_another_user = is_for_another_user};
+		struct program_search search = {.name = tools[i]};
 
 		if (!program_search_first(&search) && i < REQUIRED_TOOL_COUNT)
 			has_required = false;
 	}
 	return has_required;
+}
+
+/* Like a pull, this takes the first that the job can execute. Every job can run the distribution's. */
+static bool job_can_run(const char *name, bool is_for_another_user, tool_trial *trial,
+			void *context)
+{
+	struct program_search search = {.name = name, .is_for_another_user = is_for_another_user};
+	enum tool_result result = TOOL_UNREACHABLE;
+
+	while (result == TOOL_UNREACHABLE && program_search_first(&search)) {
+		const bool is_distributed = text_has_prefix(search.path, "/usr/bin/") ||
+					    text_has_prefix(search.path, "/bin/");
+
+		search.skipped[0] = '\0';
+		result = is_distributed ? TOOL_WORKS : trial(context, search.path);
+	}
+	return result == TOOL_WORKS;
+}
+
+bool image_helper_tools_work(bool is_for_another_user, tool_trial *trial, void *context)
+{
+	bool all_work = true;
+
+	for (size_t i = 0; i < REQUIRED_TOOL_COUNT; i++)
+		all_work &= job_can_run(tools[i], is_for_another_user, trial, context);
+	return all_work;
 }
 
 static bool is_installed(const char *helper)
@@ -64,7 +89,7 @@ uint32_t image_helper_capabilities(void)
 {
 	if (!is_installed(IMAGE_HELPER))
 		return 0;
-	if (!image_helper_has_tools(false))
+	if (!has_tools())
 		return EXEC_CAP_SUPERVISION;
 	if (!creates_containers(IMAGE_HELPER))
 		return EXEC_CAP_SUPERVISION | EXEC_CAP_IMAGE_TOOLS;

@@ -7,8 +7,14 @@
 /* EXEC_CAP_SUPERVISION, EXEC_CAP_IMAGE_* and EXEC_NO_IMAGE_WITH_FILES. If the tools are installed,
  * each program that supervises jobs creates a trial container. */
 uint32_t image_helper_capabilities(void);
-/* Whether skopeo and umoci are found. Warns of each tool that is skipped. */
-bool image_helper_has_tools(bool is_for_another_user);
+
+enum tool_result { TOOL_WORKS, TOOL_FAILS, TOOL_UNREACHABLE };
+/* Runs the program at `path` as some kind of job. */
+typedef enum tool_result tool_trial(void *context, const char *path);
+
+/* Whether that kind of job can run skopeo and umoci. Warns of a tool that is skipped. */
+bool image_helper_tools_work(bool is_for_another_user, tool_trial *trial, void *context);
+
 /* Set `image_fd` and `image_cache` if the job needs them. On failure, sets plan->error. */
 bool image_helper_prepare(struct launch_plan *plan);
 /* The directory in plan->image_cache. */

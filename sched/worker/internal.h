@@ -204,7 +204,8 @@ static inline bool worker_skips_cpu_limit(const struct worker *w)
 /* The options that a job may have here, as EXEC_CAP_* bits. */
 static inline uint32_t worker_offered_capabilities(const struct worker *w)
 {
-	return w->capabilities | (worker_skips_cpu_limit(w) ? EXEC_CAP_CPU : 0u);
+	return isolation_limit_capabilities(&w->isolation, w->capabilities) |
+	       (worker_skips_cpu_limit(w) ? EXEC_CAP_CPU : 0u);
 }
 
 /* Check the director timeout, and send the ATTACH and lease requests that are due. */

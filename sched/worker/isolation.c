@@ -75,7 +75,9 @@ bool isolation_update_limit(struct isolation *isolation)
 	struct own_jobs_only *reported = &isolation->reported;
 	const char *obstacle =
 		isolates_only_others(isolation) ? isolation_obstacle(isolation) : NULL;
-	const struct node_user user = obstacle ? own_user(isolation) : (struct node_user){0};
+	const bool is_limited =
+		obstacle || (isolates_only_others(isolation) && isolation->lacks_image_tools);
+	const struct node_user user = is_limited ? own_user(isolation) : (struct node_user){0};
 	const char *cause = obstacle ? obstacle : "";
 
 	if (strcmp(reported->cause, cause) == 0 && node_user_equal(&reported->user, &user))
@@ -102,6 +104,15 @@ uint32_t isolation_set_launcher(struct isolation *isolation, const struct self_t
 	else
 		isolation->accounts_test =
 			self_test_of(SELF_TEST_FAILED, SELF_TEST_NO_ACCOUNTS, cause);
+	return capabilities;
+}
+
+uint32_t isolation_limit_capabilities(const struct isolation *isolation, uint32_t capabilities)
+{
+	if (isolation->lacks_image_tools && isolates_all(isolation))
+		return capabilities & ~(uint32_t)EXEC_IMAGE_BITS;
+	if (!isolates_only_others(isolation))
+		return capabilities & ~(uint32_t)EXEC_NO_ISOLATED_IMAGE;
 	return capabilities;
 }
 
@@ -164,6 +175,9 @@ const char *isolation_refusal(const struct isolation *isolation,
 
 	if (assignment->ticket.len > 0)
 		return NULL; /* the launcher decides */
+	if (isolation->lacks_image_tools && assignment->options.image.reference[0] &&
+	    isolation_is_needed(isolation, assignment))
+		return "the worker " LACKS_ISOLATED_IMAGE;
 	if (restricts_user && strcmp(assignment->user, ROOT_ACCOUNT) == 0)
 		return "--user is not allowed: root needs an admin's own job, and job_root on the "
 		       "worker";

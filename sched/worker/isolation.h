@@ -20,12 +20,15 @@ struct isolation {
 	struct self_test launch_test, isolation_test;  /* of the last keeper that answered */
 	struct self_test launcher_test, accounts_test; /* see isolation_set_launcher() */
 	struct own_jobs_only reported;                 /* see isolation_update_limit() */
+	bool lacks_image_tools;                        /* see EXEC_NO_ISOLATED_IMAGE */
 	bool logged_on, logged_off;
 };
 
 /* Record what the keeper says about the launcher. Returns the `capabilities` that apply. */
 uint32_t isolation_set_launcher(struct isolation *isolation, const struct self_test *launcher_test,
 				uint32_t capabilities);
+/* The keeper's `capabilities`, without those that no job has under the present policy. */
+uint32_t isolation_limit_capabilities(const struct isolation *isolation, uint32_t capabilities);
 /* Whether all jobs need it or the launcher, and the keeper cannot provide that. */
 bool isolation_has_failed(const struct isolation *isolation);
 /* ISOLATION_ON, ISOLATION_OFF or ISOLATION_FAILED. */

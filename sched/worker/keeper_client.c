@@ -769,6 +769,7 @@ static void handle_list_end(struct worker *w, const struct keeper_message *messa
 	w->keeper_is_outdated = is_outdated(message->list_end.release);
 	w->isolation.launch_test = message->list_end.self_test;
 	w->isolation.isolation_test = message->list_end.isolation_test;
+	w->isolation.lacks_image_tools = message->list_end.capabilities & EXEC_NO_ISOLATED_IMAGE;
 	const uint32_t capabilities = isolation_set_launcher(
 		&w->isolation, &message->list_end.launcher_test, message->list_end.capabilities);
 	const bool retested = update_self_test(w, outbox);

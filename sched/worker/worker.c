@@ -147,17 +147,18 @@ struct worker_health worker_health(const struct worker *w)
 	/* It fails only towards the director, so that no job comes. Nothing here needs a repair. */
 	if (w->keeper_is_outdated)
 		self_test.result = SELF_TEST_NONE;
-	return (struct worker_health){.registered = w->registered,
-				      .problem = health_problem(w),
-				      .keeper_problem = w->keeper_problem,
-				      .has_keeper = w->has_keeper,
-				      .has_old_keeper = w->keeper_is_old,
-				      .capabilities = w->capabilities,
-				      .isolation = isolation_status(&w->isolation),
-				      .other_users = isolation_other_users(&w->isolation),
-				      .isolation_problem = isolation_problem(w),
-				      .launcher_problem = w->isolation.launcher_test.detail,
-				      .self_test = self_test};
+	return (struct worker_health){
+		.registered = w->registered,
+		.problem = health_problem(w),
+		.keeper_problem = w->keeper_problem,
+		.has_keeper = w->has_keeper,
+		.has_old_keeper = w->keeper_is_old,
+		.capabilities = isolation_limit_capabilities(&w->isolation, w->capabilities),
+		.isolation = isolation_status(&w->isolation),
+		.other_users = isolation_other_users(&w->isolation),
+		.isolation_problem = isolation_problem(w),
+		.launcher_problem = w->isolation.launcher_test.detail,
+		.self_test = self_test};
 }
 
 bool worker_is_drained(const struct worker *w)

@@ -21,7 +21,7 @@ def begin(name):
 class Site(cluster.Host):
     """`kind` is agent or dev. Commands run as the node's user, or with a token as another uid."""
 
-    def __init__(self, name, kind, *flags, uid=USER, parent=None, wrapper=()):
+    def __init__(self, name, kind, *flags, uid=USER, parent=None, wrapper=(), variables=()):
         super().__init__()
         self.name, self.uid, self.home = name, uid, Path(f"/run/{uid}")
         self.home.mkdir(exist_ok=True)
@@ -36,7 +36,7 @@ class Site(cluster.Host):
         else:
             flags += ("--schedulers=1", "--workers=0")
             self.socket = self.data / "s1/socket"
-        self.process = agents.Machine.lab.spawn(name, *self.enter, *wrapper, *as_user(uid), WITAN, kind,
+        self.process = agents.Machine.lab.spawn(name, *self.enter, *wrapper, *as_user(uid), *variables, WITAN, kind,
                                                 "--slots=4", f"--data_dir={self.data}", *flags)
         wait_for("the worker", lambda: self.witan(None, "workers", "-o", "name"))
         log = agents.Machine.lab.base / f"{name}.log"

@@ -486,9 +486,11 @@ void worker_table_set_own_jobs_only(struct worker_table *table, struct worker_en
 				    const struct own_jobs_only *limit)
 {
 	struct own_jobs_only *old = worker->own_jobs_only;
-	const bool is_limited = limit->cause[0] != '\0';
+	const bool is_limited =
+		limit->cause[0] != '\0' || (worker->capabilities & EXEC_NO_ISOLATED_IMAGE);
 
-	if (is_limited != (old != NULL) || (old && !node_user_equal(&old->user, &limit->user)))
+	if (is_limited != (old != NULL) || (old && !node_user_equal(&old->user, &limit->user)) ||
+	    (old && strcmp(old->cause, limit->cause) != 0))
 		table->version++;
 	free(old);
 	worker->own_jobs_only = NULL;

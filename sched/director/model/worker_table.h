@@ -167,7 +167,7 @@ struct worker_entry {
 	uint32_t finishing_slots; /* while it is unhealthy, for jobs whose workdir it has */
 	bool runs_jobs;           /* as in its attach request */
 	char *self_test_detail;   /* NULL unless the self-test found a problem */
-	struct own_jobs_only *own_jobs_only; /* NULL unless it cannot isolate the jobs of others */
+	struct own_jobs_only *own_jobs_only; /* NULL unless it cannot run some jobs of others */
 	/* The keys of the owners for whom its prolog has failed since it attached. It attaches again
 	 * when one passes. */
 	char **refused_owners;

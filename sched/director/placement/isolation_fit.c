@@ -17,8 +17,8 @@ bool isolation_fit_is_own(const struct worker_table *table, const struct job_flo
 }
 
 /* As with capabilities, a detached worker is not ruled out. */
-bool isolation_fit_fails(const struct worker_table *table, const struct worker_entry *worker,
-			 const struct job_flow *flow)
+static bool is_outside_limit(const struct worker_table *table, const struct worker_entry *worker,
+			     const struct job_flow *flow)
 {
 	if (!worker->own_jobs_only || !flow || !worker_entry_is_attached(worker))
 		return false;
@@ -26,6 +26,20 @@ bool isolation_fit_fails(const struct worker_table *table, const struct worker_e
 	if ((worker->capabilities & EXEC_CAP_ACCOUNTS) && flow->authors.submitter.uid != 0)
 		return false;
 	return !isolation_fit_is_own(table, flow, &worker->own_jobs_only->user);
+}
+
+bool isolation_fit_fails(const struct worker_table *table, const struct worker_entry *worker,
+			 const struct job_flow *flow)
+{
+	return is_outside_limit(table, worker, flow) && worker->own_jobs_only->cause[0] != '\0';
+}
+
+bool isolation_fit_lacks_image_tools(const struct worker_table *table,
+				     const struct worker_entry *worker, const struct job_flow *flow)
+{
+	return (worker->capabilities & EXEC_NO_ISOLATED_IMAGE) &&
+	       is_outside_limit(table, worker, flow) &&
+	       (flow->job_class->required_capabilities & EXEC_CAP_IMAGE_TOOLS);
 }
 
 struct isolation_advice isolation_fit_advice(const struct worker_table *table,

@@ -58,6 +58,8 @@ enum placement_reject placement_check_attributes(const struct worker_table *tabl
 		return PLACEMENT_TOO_SMALL;
 	if (worker->own_jobs_only && isolation_fit_fails(table, worker, req->flow))
 		return PLACEMENT_CANNOT_ISOLATE;
+	if (worker->own_jobs_only && isolation_fit_lacks_image_tools(table, worker, req->flow))
+		return PLACEMENT_MISSING_CAPABILITY;
 	if (req->need.alone && fit_exceeds_limit(worker, req->flow, false))
 		return PLACEMENT_OVER_LIMIT;
 	if (result_room_check(table, worker, req->flow) != SHORTAGE_NONE)

@@ -65,6 +65,8 @@ static const char *missing_feature(const struct worker_entry *worker,
 	const uint32_t missing = exec_capabilities_missing(req->required_capabilities,
 							   worker->capabilities | RESULT_ROOM_BITS);
 
+	if (missing == 0) /* see isolation_fit_lacks_image_tools() */
+		return LACKS_ISOLATED_IMAGE;
 	if (missing & EXEC_CAP_FILES)
 		return "lacks witan-files";
 	if (missing & EXEC_CAPS_IMAGE)

@@ -102,11 +102,32 @@ void children_set_rlimits(struct children *c, const struct job_rlimits *configur
 	launcher_set_rlimits(c->launcher, configured);
 }
 
-uint32_t children_capabilities(const struct children *c)
+/* A keeper with a namespace of job uids runs its jobs under those, or through the launcher. */
+static uint32_t find_image_capabilities(struct children *c, const struct job_namespace *ns,
+					const char *data_dir)
+{
+	const uint32_t found = image_helper_capabilities();
+	const uint32_t without_images = found & ~(uint32_t)EXEC_IMAGE_BITS;
+
+	if (!(found & EXEC_CAP_IMAGE_TOOLS))
+		return found;
+	if (geteuid() == 0 && !self_test_image_tools(c->launcher, data_dir, false))
+		return without_images;
+	const bool works_isolated = self_test_image_tools(c->launcher, data_dir, true);
+
+	if (c->sandboxes != NULL)
+		sandbox_table_expire(c->sandboxes, UINT64_MAX);
+	if (works_isolated)
+		return found;
+	return ns->fd >= 0 ? without_images : found | EXEC_NO_ISOLATED_IMAGE;
+}
+
+uint32_t children_capabilities(struct children *c, const struct job_namespace *ns,
+			       const char *data_dir)
 {
 	return controllers_capabilities(&c->controllers) | EXEC_CAP_MEMORY | EXEC_CAPS_ALWAYS |
 	       EXEC_CAP_INPUT | EXEC_CAP_OWN_LEASE | EXEC_CAP_OWNER_CACHE | EXEC_CAP_HERE |
-	       image_helper_capabilities() |
+	       find_image_capabilities(c, ns, data_dir) |
 	       (files_helper_is_installed() ? EXEC_CAP_FILES | EXEC_CAPS_WITH_FILES : 0);
 }
 

@@ -38,8 +38,9 @@ struct self_test children_init_isolation(struct children *c, const struct job_na
 /* Have witan-launcher start the jobs that have a launch order. Borrows `client`. */
 void children_set_launcher(struct children *c, struct launcher_client *client);
 void children_set_rlimits(struct children *c, const struct job_rlimits *configured);
-/* The options that can be enforced here, as EXEC_CAP_* bits. */
-uint32_t children_capabilities(const struct children *c);
+/* The options that can be enforced here, as EXEC_CAP_* bits. Call after children_init_isolation(). */
+uint32_t children_capabilities(struct children *c, const struct job_namespace *ns,
+			       const char *data_dir);
 /* Spawn a child asynchronously. An exec failure is also written to the job's stderr file. */
 void children_spawn(struct children *c, const struct spawn_request *spawn, uint64_t now_us);
 /* Fill `out` with the EVENT_SPAWNED of a finished spawn, successful or not. The caller sets

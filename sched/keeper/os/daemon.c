@@ -46,7 +46,6 @@
 #include "sched/proto/messages/keeper_rlimits.h"
 #include "sched/proto/messages/keeper_start.h"
 #include "sched/spawn/endpoint_filter.h"
-#include "sched/spawn/image_helper.h"
 #include "sched/spawn/rlimits.h"
 
 /* An agent with this many unread bytes is disconnected. It then reconnects. */
@@ -539,16 +538,6 @@ static struct self_test run_self_test(struct keeper_daemon *d, const struct opti
 	return test;
 }
 
-/* A keeper with a namespace of job uids runs jobs under those, so its tools must be safe for them. */
-static uint32_t find_capabilities(const struct keeper_daemon *d, const struct options *options)
-{
-	const uint32_t capabilities = children_capabilities(d->children);
-
-	if (options->job_namespace.fd >= 0 && !image_helper_has_tools(true))
-		return capabilities & ~(uint32_t)(EXEC_CAPS_IMAGE | EXEC_NO_IMAGE_WITH_FILES);
-	return capabilities;
-}
-
 static bool daemon_init(struct keeper_daemon *d, const struct options *options,
 			struct delegation *cgroup)
 {
@@ -587,14 +576,15 @@ static bool daemon_init(struct keeper_daemon *d, const struct options *options,
 	const struct self_test test = run_self_test(d, options, cgroup);
 	const struct self_test isolation_test = children_init_isolation(
 		d->children, &options->job_namespace, options->data_dir, options->private_paths);
-	d->keeper =
-		keeper_open(&(struct keeper_config){.now_us = clock_now_us(),
-						    .pid = getpid(),
-						    .cgroup = cgroup->path,
-						    .self_test = test,
-						    .isolation_test = isolation_test,
-						    .sends_status = true,
-						    .capabilities = find_capabilities(d, options)});
+	const uint32_t capabilities =
+		children_capabilities(d->children, &options->job_namespace, options->data_dir);
+	d->keeper = keeper_open(&(struct keeper_config){.now_us = clock_now_us(),
+							.pid = getpid(),
+							.cgroup = cgroup->path,
+							.self_test = test,
+							.isolation_test = isolation_test,
+							.sends_status = true,
+							.capabilities = capabilities});
 	d->agent_fd = -1;
 	d->launcher = launcher_client_open(options->node, options->data_dir);
 	children_set_launcher(d->children, d->launcher);

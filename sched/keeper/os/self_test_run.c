@@ -10,7 +10,9 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "sched/keeper/keeper.h"
 #include "sched/proto/exec/exec_options.h"
+#include "sched/spawn/image_helper.h"
 #include "sched/spawn/owner_table.h"
 
 /* `true` ends within milliseconds unless the machine stalls. */
@@ -20,6 +22,16 @@
 #define TRIAL_PROCESSES 64u
 
 enum outcome { TRIAL_WORKED, TRIAL_FAILED, TRIAL_INCONCLUSIVE };
+
+struct trial {
+	struct launcher *launcher;
+	const char *data_dir;
+	bool isolated;
+	const char *const *argv; /* NULL: `true` */
+	/* The results. */
+	struct os_error error;
+	int exit_code; /* as a shell has it, or -1 if there is none */
+};
 
 struct path {
 	char s[KEEPER_TEXT_MAX + 32];
@@ -34,8 +46,9 @@ static struct path join_path(const char *directory, const char *name)
 	return path;
 }
 
-static enum outcome await_exit(pid_t pid, struct os_error *error)
+static enum outcome await_exit(pid_t pid, struct trial *trial)
 {
+	struct os_error *error = &trial->error;
 	int status = 0;
 
 	for (int ms = 0; waitpid(pid, &status, WNOHANG) == 0; ms += 1 + ms / 8) {
@@ -47,6 +60,7 @@ static enum outcome await_exit(pid_t pid, struct os_error *error)
 		}
 		poll(NULL, 0, 1 + ms / 8); /* less often on a busy machine */
 	}
+	trial->exit_code = WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status);
 	if (status == 0)
 		return TRIAL_WORKED;
 	snprintf(error->text, sizeof(error->text), "the trial process `true` ended with %s %d",
@@ -69,11 +83,12 @@ static int try_thread(void)
 	return errnum != 0 ? errnum : pthread_join(thread, NULL);
 }
 
-static enum outcome launch_and_wait(struct launcher *launcher, const struct spawn_request *spawn,
-				    struct os_error *error)
+static enum outcome launch_and_wait(struct trial *trial, const struct spawn_request *spawn)
 {
+	struct os_error *error = &trial->error;
 	const int errnum = try_thread();
 
+	trial->exit_code = -1;
 	if (errnum != 0) {
 		errno = errnum;
 		os_error_set(error, "pthread_create", "");
@@ -82,31 +97,34 @@ static enum outcome launch_and_wait(struct launcher *launcher, const struct spaw
 	struct launch_plan *plan = launch_plan_open();
 	struct launch_result result;
 
-	if (launch_prepare(launcher, spawn, plan, &result))
+	if (launch_prepare(trial->launcher, spawn, plan, &result))
 		result = launch_run(plan);
 	launch_plan_close(plan);
 	sandbox_release(result.sandbox);
 	*error = result.error;
+	if (result.err == ERR_NOT_FOUND || result.err == ERR_DENIED)
+		trial->exit_code = result.err == ERR_DENIED ? CODE_NOT_EXECUTED : CODE_NOT_FOUND;
 	if (result.err == ERR_NOT_FOUND)
 		/* an image without coreutils: all steps before exec succeeded */
 		return TRIAL_WORKED;
 	if (result.err != OK)
 		return os_error_is_transient(result.errnum) ? TRIAL_INCONCLUSIVE : TRIAL_FAILED;
-	enum outcome outcome = await_exit(result.pid, error);
+	enum outcome outcome = await_exit(result.pid, trial);
 	output_pump_close(&result.pump);
 	return outcome;
 }
 
-static enum outcome try_once(struct launcher *launcher,
-			     const struct cgroup_controllers *controllers, const char *cgroup,
-			     const char *data_dir, bool isolated, struct os_error *error)
+static enum outcome try_once(struct trial *trial, const struct cgroup_controllers *controllers,
+			     const char *cgroup)
 {
+	static const char *const true_argv[] = {"true", NULL};
+	const char *data_dir = trial->data_dir;
 	const struct path work = join_path(data_dir, "spool/.trial/work"),
 			  out = join_path(data_dir, "spool/.trial/out"),
 			  err = join_path(data_dir, "spool/.trial/err"),
 			  slot = join_path(cgroup, "slot-trial");
 	const uint32_t limits = controllers_capabilities(controllers);
-	struct spawn_request spawn = {.argv = (const char *const[]){"true", NULL},
+	struct spawn_request spawn = {.argv = trial->argv ? trial->argv : true_argv,
 				      .env = (const char *const[]){NULL},
 				      .directory = work.s,
 				      .user = "",
@@ -120,12 +138,12 @@ static enum outcome try_once(struct launcher *launcher,
 				      .processes =
 					      limits & EXEC_CAP_PROCESSES ? TRIAL_PROCESSES : 0};
 
-	if (isolated) { /* without a workdir, which would change the data directory's mode */
+	if (trial->isolated) { /* without a workdir, which would change the data directory's mode */
 		memcpy(spawn.isolated_owner, OWNER_TRIAL, sizeof(OWNER_TRIAL));
 		spawn.directory = "/";
 		spawn.create_workdir = false;
 	}
-	enum outcome outcome = launch_and_wait(launcher, &spawn, error);
+	enum outcome outcome = launch_and_wait(trial, &spawn);
 	unlink(out.s);
 	unlink(err.s);
 	unlink(join_path(data_dir, "spool/.trial/status").s); /* a reused directory may have one */
@@ -135,39 +153,71 @@ static enum outcome try_once(struct launcher *launcher,
 	return outcome;
 }
 
-struct self_test self_test_isolation(struct launcher *launcher, const char *data_dir)
+static enum outcome try_without_limits(struct trial *trial)
 {
 	static const struct cgroup_controllers no_limits;
-	struct os_error error;
 
-	if (try_once(launcher, &no_limits, "", data_dir, true, &error) == TRIAL_WORKED)
+	return try_once(trial, &no_limits, "");
+}
+
+struct self_test self_test_isolation(struct launcher *launcher, const char *data_dir)
+{
+	struct trial trial = {.launcher = launcher, .data_dir = data_dir, .isolated = true};
+
+	if (try_without_limits(&trial) == TRIAL_WORKED)
 		return (struct self_test){.result = SELF_TEST_PASSED};
-	return self_test_of(SELF_TEST_FAILED, SELF_TEST_NO_ISOLATION, error.text);
+	return self_test_of(SELF_TEST_FAILED, SELF_TEST_NO_ISOLATION, trial.error.text);
+}
+
+static enum tool_result try_tool(void *context, const char *path)
+{
+	struct trial trial = *(const struct trial *)context;
+
+	trial.argv = (const char *const[]){path, "--version", NULL};
+	(void)try_without_limits(&trial);
+	if (trial.exit_code == CODE_NOT_FOUND || trial.exit_code == CODE_NOT_EXECUTED)
+		return TOOL_UNREACHABLE;
+	/* A failed launch, or a slow one, says nothing about the tool. */
+	return trial.exit_code > 0 ? TOOL_FAILS : TOOL_WORKS;
+}
+
+bool self_test_image_tools(struct launcher *launcher, const char *data_dir, bool isolated)
+{
+	struct trial trial = {.launcher = launcher, .data_dir = data_dir, .isolated = isolated};
+
+	if (image_helper_tools_work(isolated, try_tool, &trial))
+		return true;
+	fprintf(stderr,
+		"witan keeper: warn: %s cannot run skopeo or umoci, so they get no images here; "
+		"install both in /usr/bin or /usr/local/bin\n",
+		isolated ? "isolated jobs" : "jobs");
+	return false;
 }
 
 struct self_test self_test_run(struct launcher *launcher, struct cgroup_controllers *controllers,
 			       char *cgroup, const char *data_dir)
 {
 	struct self_test test = {.result = SELF_TEST_PASSED};
-	struct os_error error;
+	struct trial trial = {.launcher = launcher, .data_dir = data_dir};
 	enum outcome outcome;
 
-	while ((outcome = try_once(launcher, controllers, cgroup, data_dir, false, &error)) ==
-	       TRIAL_FAILED) {
+	while ((outcome = try_once(&trial, controllers, cgroup)) == TRIAL_FAILED) {
 		if (controllers_capabilities(controllers) != 0) {
 			controllers_fini(controllers);
 			*controllers = (struct cgroup_controllers){0};
 			test = self_test_of(SELF_TEST_DEGRADED, "jobs run without kernel limits",
-					    error.text);
+					    trial.error.text);
 		} else if (cgroup[0] != '\0') {
 			cgroup[0] = '\0';
-			test = self_test_of(SELF_TEST_DEGRADED, SELF_TEST_NO_CGROUPS, error.text);
+			test = self_test_of(SELF_TEST_DEGRADED, SELF_TEST_NO_CGROUPS,
+					    trial.error.text);
 		} else {
-			return self_test_of(SELF_TEST_FAILED, "cannot start jobs", error.text);
+			return self_test_of(SELF_TEST_FAILED, "cannot start jobs",
+					    trial.error.text);
 		}
 	}
 	/* A shortage ends by itself, and until then each job is refused with its cause. */
 	if (outcome == TRIAL_INCONCLUSIVE && test.result == SELF_TEST_PASSED)
-		return self_test_of(SELF_TEST_NONE, "self-test skipped", error.text);
+		return self_test_of(SELF_TEST_NONE, "self-test skipped", trial.error.text);
 	return test;
 }

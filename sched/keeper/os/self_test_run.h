@@ -14,3 +14,5 @@ struct self_test self_test_run(struct launcher *launcher, struct cgroup_controll
 			       char *cgroup, const char *data_dir);
 /* Launch an isolated trial process. There is no fallback. */
 struct self_test self_test_isolation(struct launcher *launcher, const char *data_dir);
+/* Whether such a job can run the skopeo and umoci that it would be given. Logs it if not. */
+bool self_test_image_tools(struct launcher *launcher, const char *data_dir, bool isolated);

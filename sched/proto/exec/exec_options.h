@@ -69,6 +69,8 @@ enum {
 	EXEC_CAP_REBOOT = 1 << 29, /* not an option: the launcher has a reboot_command */
 	/* witan-image can create containers, but witan-files cannot. This bit marks a fault. */
 	EXEC_NO_IMAGE_WITH_FILES = 1 << 17,
+	/* Likewise: skopeo or umoci runs only for jobs that are not isolated. */
+	EXEC_NO_ISOLATED_IMAGE = 1 << 6,
 };
 
 /* UPGRADE_FROM(0.6.0): its agent and its director test these bits, so they are still sent. Delete
@@ -98,6 +100,8 @@ enum {
 	 EXEC_CAP_PACK_HEADS)
 
 #define EXEC_CAPS_IMAGE (EXEC_CAP_IMAGE_TOOLS | EXEC_CAP_IMAGE_KERNEL)
+/* All bits about images. */
+#define EXEC_IMAGE_BITS (EXEC_CAPS_IMAGE | EXEC_NO_IMAGE_WITH_FILES | EXEC_NO_ISOLATED_IMAGE)
 /* What a worker without each of these lacks. */
 #define LACKS_INPUT                                                                                \
 	"cannot pass on standard input until its running jobs end and its keeper restarts"
@@ -106,6 +110,7 @@ enum {
 	"restarts"
 #define LACKS_HERE             "cannot run jobs with --here until its running jobs end and its keeper restarts"
 #define LACKS_IMAGE_TOOLS      "lacks skopeo, umoci or witan-image"
+#define LACKS_ISOLATED_IMAGE   "has no skopeo or umoci that an isolated job can run"
 #define LACKS_IMAGE_KERNEL     "cannot create user namespaces with overlay mounts"
 #define LACKS_IMAGE_WITH_FILES "cannot create user namespaces for jobs with files"
 /* The bits of `required` that a worker with the capabilities `offered` does not provide, and

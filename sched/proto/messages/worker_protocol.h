@@ -61,7 +61,8 @@ struct held_attempt {
 	enum held_state state;
 };
 
-/* A worker cannot isolate jobs, and so takes only those of its own user. */
+/* A worker cannot isolate jobs, and so takes only those of its own user. With EXEC_NO_ISOLATED_IMAGE,
+ * `user` is also set without a cause, and the limit then holds only for jobs with an image. */
 struct own_jobs_only {
 	char cause[SELF_TEST_DETAIL_MAX]; /* "" if it takes everyone's jobs, or nobody's */
 	struct node_user user;
