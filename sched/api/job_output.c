@@ -292,16 +292,28 @@ static bool is_worth_waiting_for(const struct job_output *r, uint64_t now_us)
 	return !record_has_the_rest(r) && !is_step_recorded_as_silent(r) && has_patience(r, now_us);
 }
 
+/* One task's refusal ends the attempt of all, and the status names it until the next begins. */
+static bool may_be_unstarted_task(const struct job_output *r)
+{
+	const struct job_status *status = r->attempts.status;
+	const struct step_result result =
+		step_results_at(status->step_results, r->attempts.at.step);
+
+	return status->is_gang && (status->state == JOB_FAILING || status->state == JOB_QUEUED) &&
+	       r->attempts.selection->follow && result.out_size + result.err_size == 0;
+}
+
 /* The worker does not know an attempt whose assignment is on its way, that it has refused, or that has
  * ended and was evicted since the status was current. */
 static void handle_unknown_attempt(struct job_output *r, struct bytes reason)
 {
 	const bool has_begun = r->merge.printed[STREAM_OUT] + r->merge.printed[STREAM_ERR] > 0;
+	const bool was_replaced =
+		r->sighting == SIGHTING_LIVE && output_attempts_is_superseded(&r->attempts);
 
 	if (!has_begun && output_attempts_is_live(&r->attempts))
 		move_to(r, OUTPUT_DOUBTS_STATUS);
-	else if (!has_begun && r->sighting == SIGHTING_LIVE &&
-		 output_attempts_is_superseded(&r->attempts))
+	else if (!has_begun && (was_replaced || may_be_unstarted_task(r)))
 		move_to(r, OUTPUT_DRAINED);
 	else
 		give_up(r, reason, false);

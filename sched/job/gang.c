@@ -169,8 +169,8 @@ static bool is_yielding(const struct job *job)
 	       job->losses.last_attempt != job->attempt && job->end_reason != END_REASON_SHORTAGE;
 }
 
-/* No task starts before all have their image, and no Slurm script before all nodes have joined. For
- * a job that does not restart when it is lost, a restart is pending only if a task was given back. */
+/* No task starts before all have their image or directory, and no Slurm script before all nodes have
+ * joined. For a job that does not restart when it is lost, a restart is pending only if a task was given back. */
 static bool cannot_have_run(const struct job *job)
 {
 	if (job->spec.exec_options.image.awaits_pulls)

@@ -25,8 +25,10 @@ bool job_must_wait(const struct job *job)
 
 struct attempt job_attempt(const struct job *job)
 {
-	const uint32_t flag =
-		job_image_is_pending(&job->spec.exec_options.image) ? ATTEMPT_RESOLVES_IMAGE : 0;
+	const struct exec_options *options = &job->spec.exec_options;
+	const bool is_preliminary =
+		job_image_is_pending(&options->image) || exec_options_await_here_check(options);
+	const uint32_t flag = is_preliminary ? ATTEMPT_RESOLVES_IMAGE : 0;
 
 	return (struct attempt){.job = job->id, .step = job->step | flag, .number = job->attempt};
 }

@@ -171,6 +171,11 @@ bool exec_options_use_image_cache(const struct exec_options *options)
 	return options->image.reference[0] || options->supervision.overlays_upload;
 }
 
+bool exec_options_await_here_check(const struct exec_options *options)
+{
+	return options->here.len > 0 && options->image.awaits_pulls;
+}
+
 uint32_t exec_options_required_capabilities(const struct exec_options *options)
 {
 	return (options->limits.memory ? EXEC_CAP_MEMORY : 0u) |

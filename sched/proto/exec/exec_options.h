@@ -121,6 +121,8 @@ const char *exec_capabilities_accounts(uint32_t capabilities);
 
 bool exec_options_any(const struct exec_options *options);
 bool exec_options_use_image_cache(const struct exec_options *options);
+/* Whether the attempts of a multi-node job only check that their workers can run it with `--here`. */
+bool exec_options_await_here_check(const struct exec_options *options);
 /* The EXEC_CAP_* bits that a worker needs for these options. */
 uint32_t exec_options_required_capabilities(const struct exec_options *options);
 /* Why a worker with these capabilities cannot run the job (a static string), or NULL if it can. */

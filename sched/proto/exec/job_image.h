@@ -29,8 +29,9 @@ struct job_image {
 	uint32_t pull;        /* enum image_pull */
 
 	/* Set by the director. */
-	bool is_stale;     /* the digest is an earlier one, because the registry did not answer */
-	bool awaits_pulls; /* the tasks of a multi-node job are pulling, and none has started */
+	bool is_stale; /* the digest is an earlier one, because the registry did not answer */
+	/* No task of a multi-node job has started: they are pulling, or checking `--here`. */
+	bool awaits_pulls;
 
 	/* Only in assignments. */
 	char owner[80]; /* names the cache */
@@ -65,7 +66,7 @@ bool image_digest_is_valid(struct bytes text);
 struct bytes job_image_digest(const struct job_image *image);
 /* Whether there is an image, and its reference has no digest yet. */
 bool job_image_is_unpinned(const struct job_image *image);
-/* Whether the job's attempts have ATTEMPT_RESOLVES_IMAGE. */
+/* Whether there is an image, and the job's attempts have ATTEMPT_RESOLVES_IMAGE for it. */
 bool job_image_is_pending(const struct job_image *image);
 /* Append a valid digest to an unpinned reference. Returns false if it does not fit. */
 bool job_image_pin(struct job_image *image, struct bytes digest);

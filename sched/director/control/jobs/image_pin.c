@@ -32,7 +32,8 @@ static struct pending_batch *record_failure(struct director *d, struct job_entry
 	failure.out_size = failure.out_tail.len = 0;
 	if (failure.code == 0)
 		failure.code = EXIT_RUN_FAILED;
-	if (report->code == 0 && report->out_tail.len > 0)
+	if ((report->code == 0 && report->out_tail.len > 0) ||
+	    (message.len == 0 && job->spec.exec_options.here.len > 0))
 		message = BYTES("its command had not started");
 	if (message.len == 0)
 		message = BYTES("the job's image was not resolved");
@@ -82,7 +83,7 @@ bool image_pin_intercept_report(struct director *d, struct job_entry *entry, str
 	if (report->code != 0 || !may_start(job))
 		return false;
 	if (would_refuse(d, entry->worker)) {
-		job_requeue(job, "its worker stopped taking jobs before all tasks had the image");
+		job_requeue(job, "its worker stopped taking jobs before all tasks were ready");
 		job_attempts_ack_on_commit(txn_stage_job(d, entry, job), report->attempt, peer);
 		return true;
 	}

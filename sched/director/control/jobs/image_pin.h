@@ -5,7 +5,9 @@
  * digest to the reference, and then starts the real attempt under the same number.
  *
  * The tasks of a multi-node job have such an attempt before every start, and pull the image in it. The
- * director acts only on the last one's report. Workers repeat the others, also to a new director. */
+ * director acts only on the last one's report. Workers repeat the others, also to a new director.
+ *
+ * With `--here` the tasks have one too, so that none starts while another's worker may refuse the job. */
 #pragma once
 
 #include "sched/director/control/txn.h"

@@ -116,7 +116,7 @@ struct pending_batch *job_attempts_assign_gang(struct director *d, struct job_en
 					       struct job *job, struct parallel_step *tasks)
 {
 	skip_forgotten_attempts(d, job);
-	if (job->spec.exec_options.image.reference[0])
+	if (job->spec.exec_options.image.reference[0] || job->spec.exec_options.here.len > 0)
 		job->spec.exec_options.image.awaits_pulls = true;
 	task_ports_skip_taken(d, worker_table_find(&d->workers, tasks[0].worker), job);
 	gang_assign(job, tasks, txn_stamp(d), txn_step_buffers(d));

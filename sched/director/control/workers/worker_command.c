@@ -58,6 +58,15 @@ static void complete_image(const struct director *d, const struct job *job,
 	assignment->noop = false;
 }
 
+/* The worker refuses this attempt if it would refuse the task. Like a pull, it prints something. */
+static void reduce_to_here_check(struct assignment *assignment)
+{
+	assignment->command = BYTES("\x93\xa7/bin/sh\xa2-c\xaa"
+				    "echo ready");
+	assignment->options = (struct exec_options){.here = assignment->options.here};
+	assignment->noop = false;
+}
+
 #define INPUT_PROCESSES 2u /* the supervisor and the session's helper */
 #define CHECK_PROCESSES 3u /* the supervisor, the runner and the shell */
 
@@ -159,6 +168,8 @@ static void build_assignment(struct director *d, const struct worker_entry *work
 	assignment->options.image.outer_words = 0;
 	if (assignment->options.image.reference[0])
 		complete_image(d, job, assignment);
+	else if (exec_options_await_here_check(&assignment->options))
+		reduce_to_here_check(assignment);
 }
 
 /* Steps share their directory, the tasks on a node share memory only within one user namespace, a
