@@ -152,7 +152,8 @@ struct submitter {
 struct fair_queue {
 	struct worker_table *workers; /* owns the groups */
 	struct owner_table owners;
-	void *flows, *classes, *selectors, *sites; /* tsearch trees */
+	void *flows, *classes, *selectors; /* tsearch trees */
+	struct here_sites sites;
 	uint64_t last_serial;
 	uint32_t count; /* of jobs; an array is one */
 	uint32_t waiting_flow_count, waiting_gang_count;

@@ -36,8 +36,8 @@ static bool meets_constraints(const struct worker_entry *worker,
 const char *placement_avoidance_reason(const struct placement_requirements *req,
 				       const struct worker_entry *worker)
 {
-	if (req->heeds_site && req->flow &&
-	    here_site_was_refused_by(req->flow->job_class->site, worker))
+	if (req->heeded_refusals != HEED_NO_REFUSAL && req->flow &&
+	    here_site_was_refused_by(req->flow->job_class->site, worker, req->heeded_refusals))
 		return "it cannot run as you in your directory there";
 	return avoidance_reason(req->flow, req->avoidance, worker);
 }
@@ -180,7 +180,7 @@ static bool is_worth_waiting_for(const struct worker_table *table,
 				 const struct worker_entry *worker,
 				 const struct placement_requirements *req)
 {
-	if (req->heeds_site && req->avoidance == AVOID_NONE &&
+	if (req->heeded_refusals != HEED_NO_REFUSAL && req->avoidance == AVOID_NONE &&
 	    !req->flow->job_class->size.is_always)
 		return worker_entry_has_capacity(worker);
 	if (req->avoidance == AVOID_FOR_RETRY && req->flow->job_class->refusers.len > 0)
@@ -206,14 +206,15 @@ static uint32_t count_alternatives(const struct worker_table *table,
 	return count;
 }
 
-static bool can_heed_site(const struct worker_table *table, struct placement_requirements req)
+static bool can_heed_site(const struct worker_table *table, struct placement_requirements req,
+			  enum heeded_refusals heeded)
 {
 	const struct job_class *job_class = req.flow->job_class;
 	const uint32_t nodes = MAX(job_class->size.nodes, 1);
 
 	if (!job_class->site || job_class->site->count == 0)
 		return false;
-	req.heeds_site = true;
+	req.heeded_refusals = heeded;
 	return count_alternatives(table, &req, nodes) == nodes;
 }
 
@@ -252,9 +253,18 @@ struct placement_requirements placement_flow_requirements_among(const struct wor
 					     .flow = flow};
 
 	req.need = placement_find_need(table, req);
-	req.heeds_site = can_heed_site(table, req);
+	if (can_heed_site(table, req, HEED_RECENT_REFUSALS))
+		req.heeded_refusals = HEED_RECENT_REFUSALS;
 	req.avoidance = find_avoidance(table, req);
 	return req;
+}
+
+bool placement_has_untried_workers(const struct worker_table *table, const struct job_flow *flow)
+{
+	struct placement_requirements req = placement_flow_requirements(table, flow);
+
+	req.avoidance = AVOID_NONE;
+	return can_heed_site(table, req, HEED_ALL_REFUSALS);
 }
 
 uint32_t placement_count_eligible(const struct worker_table *table, const struct job_flow *flow,

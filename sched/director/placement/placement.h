@@ -34,7 +34,7 @@ struct placement_requirements {
 	enum avoidance avoidance;
 	/* It stays away from the workers that have refused its `--here`. If there are no others, it goes
 	 * to one of them, whose refusal then ends it. */
-	bool heeds_site;
+	enum heeded_refusals heeded_refusals;
 };
 
 enum placement_reject {
@@ -70,6 +70,9 @@ struct placement_requirements placement_flow_requirements(const struct worker_ta
 struct placement_requirements placement_flow_requirements_among(const struct worker_table *table,
 								const struct job_flow *flow,
 								const uint64_t *matching);
+/* Whether enough workers have never refused the flow's `--here`. Old refusals count, or the job could
+ * go from one busy worker to the next for ever. */
+bool placement_has_untried_workers(const struct worker_table *table, const struct job_flow *flow);
 /* How many workers in service could run the flow's jobs, up to `max`. Those to avoid count too. */
 uint32_t placement_count_eligible(const struct worker_table *table, const struct job_flow *flow,
 				  uint32_t max);

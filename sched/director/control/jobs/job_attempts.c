@@ -29,18 +29,20 @@
 
 #define SUSPECT_UPLOADS_MAX 8u
 #define HERE_REFUSAL_US     (UINT64_C(5) * 60 * 1000000)
+#define HERE_CHECK_US       (HERE_REFUSAL_US / 5)
 
 struct job_attempts_state {
 	uint64_t backoff_check_us; /* earliest end of a worker's back-off; 0 if none */
+	uint64_t here_check_us;    /* when refusals of `--here` are aged; 0 if none is recent */
 	/* For director_take_suspect_upload(). Further ones have to be reported again. */
 	struct blob_id suspect_uploads[SUSPECT_UPLOADS_MAX];
 	uint32_t suspect_count;
 };
 
-/* Reset the timer when this node starts serving. */
+/* Reset the timers when this node starts serving. */
 static void job_attempts_reset(struct director *d)
 {
-	d->job_attempts->backoff_check_us = 0;
+	d->job_attempts->backoff_check_us = d->job_attempts->here_check_us = 0;
 }
 
 /* A restored job may have had further attempts after the backup. A worker that remembers one would
@@ -63,19 +65,10 @@ static void skip_forgotten_attempts(struct director *d, struct job *job)
 					       ATTEMPTS_PER_GENERATION);
 }
 
-/* A worker may have been repaired during a long sweep. Only a first attempt expires refusals, so that
- * a job which no worker can run still ends. */
-static void expire_here_refusals(struct director *d, const struct job_entry *entry)
+static void retry_here_site(const struct job_entry *entry, struct id worker)
 {
-	struct here_site *site = entry->flow ? entry->flow->job_class->site : NULL;
-
-	if (!site || entry->attempt > 0)
-		return;
-	const uint32_t count = site->count;
-
-	here_site_forget_before(site, d->wall_us - MIN(d->wall_us, HERE_REFUSAL_US));
-	if (site->count < count)
-		fair_queue_reconsider(&d->jobs.fair_queue);
+	if (entry->flow)
+		here_site_forget_if_old(entry->flow->job_class->site, worker);
 }
 
 struct pending_batch *job_attempts_assign(struct director *d, struct job_entry *entry,
@@ -84,7 +77,7 @@ struct pending_batch *job_attempts_assign(struct director *d, struct job_entry *
 	struct resource_set named;
 	const struct job_size size = job_size_of(&job->spec, &named);
 
-	expire_here_refusals(d, entry);
+	retry_here_site(entry, worker->id);
 	skip_forgotten_attempts(d, job);
 	task_ports_skip_taken(d, worker, job);
 	job_assign(job, worker->id, worker->boot, txn_stamp(d));
@@ -118,6 +111,8 @@ struct pending_batch *job_attempts_assign_gang(struct director *d, struct job_en
 	skip_forgotten_attempts(d, job);
 	if (job->spec.exec_options.image.reference[0] || job->spec.exec_options.here.len > 0)
 		job->spec.exec_options.image.awaits_pulls = true;
+	for (uint32_t rank = 0; rank < job_spec_task_count(&job->spec); rank++)
+		retry_here_site(entry, tasks[rank].worker);
 	task_ports_skip_taken(d, worker_table_find(&d->workers, tasks[0].worker), job);
 	gang_assign(job, tasks, txn_stamp(d), txn_step_buffers(d));
 	struct pending_batch *batch = txn_stage_job(d, entry, job);
@@ -254,13 +249,15 @@ static bool note_not_here(struct director *d, struct job_entry *entry, const str
 	if (!site || !entry->worker)
 		return false;
 	here_site_add_refusal(site, entry->worker, txn_stamp(d));
-	if (!placement_flow_requirements(&d->workers, flow).heeds_site)
+	if (!d->job_attempts->here_check_us)
+		d->job_attempts->here_check_us = d->now_us + HERE_CHECK_US;
+	if (!placement_has_untried_workers(&d->workers, flow))
 		here_site_forget_before(site, array ? array->submitted_us : job->submitted_us);
 	fair_queue_reconsider(&d->jobs.fair_queue);
 	if (!job_spec_is_gang(&job->spec) && job_workdir_exists(job) &&
 	    !job_step_has_own_placement(job, job->step))
 		return false; /* its earlier steps tie it to this worker */
-	const bool has_alternative = placement_flow_requirements(&d->workers, flow).heeds_site;
+	const bool has_alternative = placement_has_untried_workers(&d->workers, flow);
 
 	if (!has_alternative && job->spec.always) /* after its delay, it tries them all again */
 		here_site_forget_before(site, UINT64_MAX);
@@ -371,15 +368,35 @@ void job_attempts_handle_refusal(struct director *d, struct job_entry *entry,
 	job_attempts_ack_on_commit(batch, report->attempt, peer);
 }
 
+static uint64_t due_us(uint64_t check_us)
+{
+	return check_us ? check_us : UINT64_MAX;
+}
+
 static uint64_t job_attempts_deadline_us(const struct director *d)
 {
-	return d->job_attempts->backoff_check_us ? d->job_attempts->backoff_check_us : UINT64_MAX;
+	return MIN(due_us(d->job_attempts->backoff_check_us),
+		   due_us(d->job_attempts->here_check_us));
+}
+
+/* A worker may have been repaired during a long sweep, or while a job waits for another. */
+static void age_here_refusals(struct director *d)
+{
+	struct fair_queue *queue = &d->jobs.fair_queue;
+
+	if (d->now_us < due_us(d->job_attempts->here_check_us))
+		return;
+	d->job_attempts->here_check_us = 0;
+	if (!here_sites_age(&queue->sites, d->wall_us - MIN(d->wall_us, HERE_REFUSAL_US)))
+		return;
+	d->job_attempts->here_check_us = d->now_us + HERE_CHECK_US;
+	fair_queue_reconsider(queue);
 }
 
 /* Make workers whose back-off has ended available again. */
-static void job_attempts_expire_backoff(struct director *d)
+static void expire_backoff(struct director *d)
 {
-	if (d->now_us < job_attempts_deadline_us(d))
+	if (d->now_us < due_us(d->job_attempts->backoff_check_us))
 		return;
 	d->job_attempts->backoff_check_us = 0;
 	for (uint32_t i = 0; i < d->workers.count; i++) {
@@ -392,6 +409,12 @@ static void job_attempts_expire_backoff(struct director *d)
 		else
 			schedule_backoff_end(d, worker);
 	}
+}
+
+static void job_attempts_turn(struct director *d)
+{
+	expire_backoff(d);
+	age_here_refusals(d);
 }
 
 bool job_attempts_take_suspect_upload(struct director *d, struct blob_id *out)
@@ -407,6 +430,6 @@ bool job_attempts_take_suspect_upload(struct director *d, struct blob_id *out)
 const struct director_module job_attempts_module = {
 	.state = MODULE_STATE(job_attempts),
 	.start = job_attempts_reset,
-	.turn = job_attempts_expire_backoff,
+	.turn = job_attempts_turn,
 	.deadline_us = job_attempts_deadline_us,
 };
