@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "core/os/fd.h"
+#include "sched/proto/os_error.h"
 
 bool same_directory_identify(int fd, struct here_inode *inode, uint64_t *device)
 {
@@ -47,37 +48,59 @@ static bool is_in_overlay(void)
 	return statfs(".", &fs) == 0 && fs.f_type == OVERLAYFS_SUPER_MAGIC;
 }
 
+static void note_error(int *transient_errnum)
+{
+	if (os_error_is_transient(errno))
+		*transient_errnum = errno;
+}
+
 /* Opening the file makes an NFS client check its cache with the server. */
 static bool has_witness(const struct here_proof *proof, const struct here_witness *witness,
-			uint64_t directory_device)
+			uint64_t directory_device, int *transient_errnum)
 {
 	AUTO_FD fd = open(witness->path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK | O_NOCTTY);
 	uint8_t nonce[HERE_NONCE_SIZE];
 	struct here_inode inode;
 	uint64_t device;
 
-	if (fd < 0 || !same_directory_identify(fd, &inode, &device))
+	if (fd < 0 || !same_directory_identify(fd, &inode, &device)) {
+		note_error(transient_errnum);
 		return false;
+	}
 	if (device != directory_device || !here_inodes_agree(inode, witness->inode))
 		return false;
-	return pread(fd, nonce, sizeof(nonce), (off_t)witness->nonce_offset) == sizeof(nonce) &&
-	       memcmp(nonce, proof->nonce, sizeof(nonce)) == 0;
+	const ssize_t len = pread(fd, nonce, sizeof(nonce), (off_t)witness->nonce_offset);
+
+	if (len < 0)
+		note_error(transient_errnum);
+	return len == sizeof(nonce) && memcmp(nonce, proof->nonce, sizeof(nonce)) == 0;
 }
 
-enum directory_match same_directory_enter(const char *path, const struct here_proof *proof)
+static enum directory_match match_of_error(int errnum)
+{
+	if (errnum == ENOENT || errnum == ENOTDIR || errnum == ELOOP)
+		return DIRECTORY_MISSING;
+	return errnum == EACCES || errnum == EPERM ? DIRECTORY_FORBIDDEN : DIRECTORY_UNREADABLE;
+}
+
+enum directory_match same_directory_enter(const char *path, const struct here_proof *proof,
+					  int *transient_errnum)
 {
 	struct here_inode inode;
 	uint64_t device;
 
-	if (chdir(path) != 0 || !same_directory_identify(AT_FDCWD, &inode, &device))
-		return errno == EACCES ? DIRECTORY_FORBIDDEN : DIRECTORY_MISSING;
+	if (chdir(path) != 0 || !same_directory_identify(AT_FDCWD, &inode, &device)) {
+		note_error(transient_errnum);
+		return match_of_error(errno);
+	}
 	if (!here_inodes_agree(inode, proof->directory))
 		return DIRECTORY_OTHER;
 	if (device == proof->device && is_same_kernel(proof))
 		return DIRECTORY_SAME;
 	if (is_in_overlay())
 		return DIRECTORY_OTHER;
-	if (has_witness(proof, &proof->inner, device) || has_witness(proof, &proof->outer, device))
+	if (has_witness(proof, &proof->inner, device, transient_errnum) ||
+	    has_witness(proof, &proof->outer, device, transient_errnum))
 		return DIRECTORY_SAME;
 	return DIRECTORY_UNPROVEN;
 }
@@ -86,6 +109,8 @@ const char *same_directory_explain(enum directory_match match, const struct here
 {
 	if (match == DIRECTORY_MISSING)
 		return "your directory is missing; share it, or use --upload";
+	if (match == DIRECTORY_UNREADABLE)
+		return "the file system of your directory fails; repair its mount";
 	if (match == DIRECTORY_FORBIDDEN)
 		return "you may not enter the directory";
 	if (match == DIRECTORY_OTHER)

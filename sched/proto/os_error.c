@@ -30,5 +30,6 @@ bool os_error_is_transient(int errnum)
 	return errnum == ENOSPC || errnum == EDQUOT || errnum == ENOMEM || errnum == EAGAIN ||
 	       errnum == EMFILE || errnum == ENFILE ||
 	       errnum == ETIMEDOUT /* a file system does not respond */ ||
+	       errnum == ESTALE /* an NFS mount needs repair */ ||
 	       errnum == EBUSY /* killed processes have not yet left the slot's cgroup */;
 }

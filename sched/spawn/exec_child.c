@@ -377,13 +377,20 @@ static void child_enter_here(const struct launch_plan *plan, const struct here_p
 {
 	const bool has_started = plan->spawn->joins_attempt || plan->spawn->only_packs;
 	const enum directory_match needed = has_started ? DIRECTORY_UNPROVEN : DIRECTORY_SAME;
-	const enum directory_match logical = same_directory_enter(proof->logical_path, proof);
+	int transient_errnum = 0;
+	const enum directory_match logical =
+		same_directory_enter(proof->logical_path, proof, &transient_errnum);
 
 	umask(proof->umask);
 	if (logical >= needed)
 		return;
-	const enum directory_match physical = same_directory_enter(plan->directory, proof);
+	const enum directory_match physical =
+		same_directory_enter(plan->directory, proof, &transient_errnum);
 
+	if (physical < needed && transient_errnum != 0) { /* the worker is at fault */
+		errno = transient_errnum;
+		child_fail(plan, STAGE_CHDIR, "chdir", plan->directory);
+	}
 	if (physical < needed)
 		child_refuse_here(plan, same_directory_explain(
 						physical > logical ? physical : logical, proof));

@@ -840,9 +840,12 @@ static void handle_refused(struct worker *w, struct spool_entry *entry,
 		output_server_notify(&w->output_server, entry->attempt);
 		return;
 	}
+	/* A later try may only find that the first has used the launch ticket. */
+	if (entry->refusals == 0)
+		snprintf(entry->first_refusal, sizeof(entry->first_refusal), "%s", reason);
 	if (no_workdir || ++entry->refusals == REFUSALS_MAX) {
 		entry->code = no_workdir ? REFUSAL_NO_WORKDIR : REFUSAL_WORKER_FAULT;
-		attempt_refuse(w, entry, reason, outbox);
+		attempt_refuse(w, entry, no_workdir ? reason : entry->first_refusal, outbox);
 		return;
 	}
 	spool_entry_move(entry, SPOOL_ACCEPTED);

@@ -169,6 +169,7 @@ struct spool_entry {
 	bool setup_failed;  /* CLOSING: as the keeper has reported it */
 	enum kill_urgency kill_urgency;
 	enum end_reason kill_end_reason;
+	char first_refusal[128]; /* by the keeper */
 	char kill_reason[64];
 	uint64_t timeout_ms;     /* replaces the assignment's, unless it is 0 */
 	uint64_t timeout_serial; /* of the change that awaits an answer; 0: none */
