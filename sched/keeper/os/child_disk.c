@@ -1,21 +1,28 @@
 /* Applies disk_pressure.h to the keeper's children, and tells the agent what they hold. */
 #include <inttypes.h>
+#include <limits.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
+#include "core/base/grow.h"
 #include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "core/os/clock.h"
 #include "sched/keeper/os/children_internal.h"
+#include "sched/keeper/os/spawn_pool.h"
 #include "sched/proto/files/disk_reserve.h"
+#include "sched/spawn/spawn_copy.h"
 
 #define SURVEY_LIMIT_US (1800 * SECOND_US) /* by then it is stuck in a mount, and not only slow */
 /* A disk is also scarce below this multiple of what is low. */
 #define SCARCE_LOW_FACTOR 4u
 /* A cache's baseline is renewed after this many times as long as the last renewal has taken. */
 #define CACHE_REST_FACTOR 100u
+/* A survey delays the start of jobs for at most this long. */
+#define SPAWN_DELAY_MAX_US (10 * SECOND_US)
 /* Beyond this, unused caches are forgotten. */
 #define WATCHED_CACHES_MAX 1024u
 
@@ -175,19 +182,27 @@ static struct watched_cache *allocate_cache(struct disk_watch *watch)
 	return &watch->caches[watch->cache_count++];
 }
 
+static struct watched_cache *use_cache(struct disk_watch *watch,
+				       const struct owner_cache_name *name, uint64_t now_us)
+{
+	struct watched_cache *cache = find_cache(watch, name);
+
+	if (cache == NULL) {
+		cache = allocate_cache(watch);
+		*cache = (struct watched_cache){.name = *name};
+	}
+	cache->used_us = now_us;
+	return cache;
+}
+
 void children_watch_cache(struct children *c, const struct child *child, bool is_new)
 {
 	struct disk_watch *watch = &c->disks;
 
 	if (child->cache.s[0] == '\0')
 		return;
-	struct watched_cache *cache = find_cache(watch, &child->cache);
+	struct watched_cache *cache = use_cache(watch, &child->cache, child->started_us);
 
-	if (cache == NULL) {
-		cache = allocate_cache(watch);
-		*cache = (struct watched_cache){.name = child->cache};
-	}
-	cache->used_us = child->started_us;
 	if (cache->first_user == 0)
 		cache->first_user = child->tree.leader;
 	if (is_new)
@@ -196,13 +211,11 @@ void children_watch_cache(struct children *c, const struct child *child, bool is
 				(struct job_size){0}, watch->sample.levels[disk][i]);
 }
 
-static bool has_stale_baseline(const struct children *c, const struct owner_cache_name *name)
+static bool has_stale_baseline(const struct disk_watch *watch, const struct watched_cache *cache)
 {
-	const struct watched_cache *cache = find_cache(&c->disks, name);
-
 	FOR_EACH_RESOURCE (disk, i)
 		if (cache_baseline_is_stale(&cache->baselines[disk][i],
-					    c->disks.sample.levels[disk][i]))
+					    watch->sample.levels[disk][i]))
 			return true;
 	return false;
 }
@@ -251,13 +264,20 @@ static void finish_cache_survey(struct disk_watch *watch, uint64_t now_us)
 }
 
 /* A cache's first survey does not wait for the rest after another's. */
+static bool needs_survey(const struct disk_watch *watch, const struct owner_cache_name *name,
+			 uint64_t now_us)
+{
+	const struct watched_cache *cache = find_cache(watch, name);
+
+	if (cache == NULL)
+		return true;
+	return has_stale_baseline(watch, cache) &&
+	       (!cache->was_surveyed || now_us >= watch->next_cache_survey_us);
+}
+
 static bool is_cache_survey_due(const struct children *c, const struct owner_cache_name *name)
 {
-	const struct disk_watch *watch = &c->disks;
-
-	return has_stale_baseline(c, name) &&
-	       (!find_cache(watch, name)->was_surveyed ||
-		watch->survey_started_us >= watch->next_cache_survey_us);
+	return needs_survey(&c->disks, name, c->disks.survey_started_us);
 }
 
 static void start_cache_survey(struct children *c, uint64_t now_us)
@@ -282,9 +302,90 @@ static void start_cache_survey(struct children *c, uint64_t now_us)
 			find_cache(watch, &watch->cache_survey->jobs[i].cache)->was_surveyed = true;
 }
 
+/* --- Measuring a cache before its job starts --- */
+
+static uint64_t delay_end_us(const struct disk_watch *watch, const struct delayed_spawn *spawn)
+{
+	return min_u64(spawn->until_us, watch->cache_survey_started_us + SPAWN_DELAY_MAX_US);
+}
+
+/* Starts the survey if it is needed and no other is in progress. */
+static bool awaits_survey(struct children *c, const struct delayed_spawn *spawn, uint64_t now_us)
+{
+	struct disk_watch *watch = &c->disks;
+	const struct owner_cache_name *name = &spawn->child->cache;
+
+	if (watch->cache_survey == NULL && needs_survey(watch, name, now_us)) {
+		children_read_disks(c);
+		use_cache(watch, name, now_us)->was_surveyed = true;
+		watch->cache_survey_started_us = now_us;
+		watch->cache_survey =
+			job_survey_start_cache(c, name, spawn->request->launch_order.len > 0);
+	}
+	if (watch->cache_survey == NULL || now_us >= delay_end_us(watch, spawn))
+		return false;
+	return job_survey_lists_cache(watch->cache_survey, name) ||
+	       needs_survey(watch, name, now_us);
+}
+
+static void submit_delayed_spawns(struct children *c, uint64_t now_us)
+{
+	struct disk_watch *watch = &c->disks;
+	uint32_t kept = 0;
+
+	for (uint32_t i = 0; i < watch->delayed_count; i++) {
+		const struct delayed_spawn spawn = watch->delayed[i];
+
+		if (awaits_survey(c, &spawn, now_us)) {
+			watch->delayed[kept++] = spawn;
+			continue;
+		}
+		spawn_pool_submit(c->spawn_pool, spawn.request, spawn.child, now_us);
+		free(spawn.request);
+	}
+	watch->delayed_count = kept;
+}
+
+/* A new cache needs no survey. */
+static bool has_unmeasured_cache(const struct children *c, const struct child *child,
+				 uint64_t now_us)
+{
+	const struct disk_watch *watch = &c->disks;
+	char path[PATH_MAX];
+
+	if (child->cache.s[0] == '\0' || watch->sampler == NULL)
+		return false;
+	if (watch->cache_survey != NULL &&
+	    job_survey_lists_cache(watch->cache_survey, &child->cache))
+		return true;
+	if (!needs_survey(watch, &child->cache, now_us))
+		return false;
+	snprintf(path, sizeof(path), "%s/%s", c->janitor.spool, child->cache.s);
+	return access(path, F_OK) == 0;
+}
+
+bool children_delay_spawn(struct children *c, struct child *child,
+			  const struct spawn_request *request, uint64_t now_us)
+{
+	struct disk_watch *watch = &c->disks;
+
+	if (!has_unmeasured_cache(c, child, now_us))
+		return false;
+	const uint64_t left_us =
+		request->start_deadline_us - min_u64(request->start_deadline_us, now_us);
+
+	GROW(watch->delayed, watch->delayed_capacity, watch->delayed_count + 1, 4);
+	watch->delayed[watch->delayed_count++] = (struct delayed_spawn){
+		.child = child,
+		.request = spawn_request_copy(request),
+		.until_us = now_us + min_u64(left_us / 2, SPAWN_DELAY_MAX_US)};
+	submit_delayed_spawns(c, now_us);
+	return true;
+}
+
 /* --- Measurements --- */
 
-uint64_t children_survey_due_us(const struct children *c)
+static uint64_t job_survey_due_us(const struct children *c)
 {
 	const struct disk_watch *watch = &c->disks;
 	uint64_t due_us = UINT64_MAX;
@@ -295,6 +396,16 @@ uint64_t children_survey_due_us(const struct children *c)
 		return UINT64_MAX;
 	FOR_EACH_RESOURCE (disk, i)
 		due_us = min_u64(due_us, disk_pressure_due_us(&watch->pressure[disk][i]));
+	return due_us;
+}
+
+uint64_t children_survey_due_us(const struct children *c)
+{
+	const struct disk_watch *watch = &c->disks;
+	uint64_t due_us = job_survey_due_us(c);
+
+	for (uint32_t i = 0; i < watch->delayed_count; i++)
+		due_us = min_u64(due_us, delay_end_us(watch, &watch->delayed[i]));
 	return due_us;
 }
 
@@ -321,7 +432,8 @@ void children_start_survey(struct children *c, uint64_t now_us)
 {
 	struct disk_watch *watch = &c->disks;
 
-	if (now_us < children_survey_due_us(c))
+	submit_delayed_spawns(c, now_us);
+	if (now_us < job_survey_due_us(c))
 		return;
 	if (watch->survey != NULL) {
 		kill(watch->survey->pid, SIGKILL);
@@ -551,6 +663,7 @@ void children_finish_survey(struct children *c, pid_t pid, uint64_t now_us)
 		finish_job_survey(c, now_us);
 	else
 		finish_cache_survey(&c->disks, now_us);
+	submit_delayed_spawns(c, now_us);
 }
 
 /* --- Stopping a job --- */

@@ -166,6 +166,7 @@ void children_close(struct children *c)
 	usage_sampler_close(c->sampler);
 	disk_sampler_close(c->disks.sampler);
 	free(c->disks.caches);
+	free(c->disks.delayed);
 	job_survey_close(c->disks.survey);
 	job_survey_close(c->disks.cache_survey);
 	free(c->trees);
@@ -288,7 +289,8 @@ void children_spawn(struct children *c, const struct spawn_request *spawn, uint6
 
 	if (argv != NULL)
 		request.argv = argv;
-	spawn_pool_submit(c->spawn_pool, &request, child, now_us);
+	if (!children_delay_spawn(c, child, &request, now_us))
+		spawn_pool_submit(c->spawn_pool, &request, child, now_us);
 	free(argv);
 }
 

@@ -152,6 +152,13 @@ struct watched_cache {
 	struct job_holding holdings[JOB_DISK_COUNT][DISK_RESOURCE_COUNT];
 };
 
+/* A job that starts once its owner's cache has been measured. */
+struct delayed_spawn {
+	struct child *child;
+	struct spawn_request *request; /* owned */
+	uint64_t until_us;
+};
+
 struct disk_watch {
 	struct disk_sampler *sampler; /* NULL until children_watch_disks() */
 	bool has_jobs;                /* as the sampler was last told */
@@ -163,6 +170,8 @@ struct disk_watch {
 	uint32_t cache_count;
 	struct job_survey *cache_survey; /* of stale baselines, or NULL. No verdict waits for it. */
 	uint64_t cache_survey_started_us, next_cache_survey_us;
+	struct delayed_spawn *delayed; /* owned; only while there is a cache_survey */
+	uint32_t delayed_count, delayed_capacity;
 	/* As the latest survey began. */
 	bool trims_caches[JOB_DISK_COUNT];
 	uint64_t survey_started_us;
@@ -291,6 +300,9 @@ uint64_t children_survey_due_us(const struct children *c);
 void children_start_survey(struct children *c, uint64_t now_us);
 /* Call when its process is reaped, or has been killed. */
 void children_finish_survey(struct children *c, pid_t pid, uint64_t now_us);
+/* Returns true if the job's cache is to be measured first. The spawn is then submitted afterwards. */
+bool children_delay_spawn(struct children *c, struct child *child,
+			  const struct spawn_request *request, uint64_t now_us);
 /* The job has just started, and `is_new` if its owner's cache was created for it. */
 void children_watch_cache(struct children *c, const struct child *child, bool is_new);
 

@@ -113,17 +113,16 @@ static void measure_cache(const struct children *c, struct surveyed_job *job)
 	tree_usage_add(AT_FDCWD, path, &job->cache_usage[DISK_OF_DATA]);
 }
 
-[[noreturn]] static void run_survey(const struct children *c, struct job_survey *survey)
+/* Runs in the child. Returns false if a measurement is missing. */
+typedef bool survey_task(const struct children *c, struct job_survey *survey);
+
+static bool measure_running(const struct children *c, struct job_survey *survey)
 {
 	struct surveyed_job *job = survey->jobs;
 	const struct child *child;
 
-	if (geteuid() != 0)
-		(void)janitor_enter_namespace(&c->janitor);
-	process_become_helper("witan-survey");
-	prctl(PR_SET_PDEATHSIG, SIGKILL);
 	if (!measure_launched_jobs(c, survey))
-		_exit(1);
+		return false;
 	LIST_FOREACH (child, &c->running, link) {
 		if (job->cache.s[0] != '\0')
 			measure_cache(c, job);
@@ -131,10 +130,63 @@ static void measure_cache(const struct children *c, struct surveyed_job *job)
 			measure_spool(c, child, &job->usage[DISK_OF_DATA]);
 		job++;
 	}
+	return true;
+}
+
+static bool measure_own_cache(const struct children *c, struct job_survey *survey)
+{
+	measure_cache(c, survey->jobs);
+	return true;
+}
+
+static bool measure_launcher_cache(const struct children *c, struct job_survey *survey)
+{
+	static const struct child any_job = {.uid = LAUNCHER_ANY_UID};
+	AUTO_FD fd = launcher_client_dial();
+
+	return fd >= 0 &&
+	       ask_launcher(c, fd, &any_job, survey->jobs->cache, survey->jobs->cache_usage);
+}
+
+[[noreturn]] static void run_survey(const struct children *c, struct job_survey *survey,
+				    survey_task *task)
+{
+	if (geteuid() != 0)
+		(void)janitor_enter_namespace(&c->janitor);
+	process_become_helper("witan-survey");
+	prctl(PR_SET_PDEATHSIG, SIGKILL);
+	if (!task(c, survey))
+		_exit(1);
 	survey->sample = c->disks.sample;
 	disk_sampler_refresh(c->disks.sampler, &survey->sample);
 	survey->is_complete = true;
 	_exit(0);
+}
+
+static struct job_survey *create_survey(const struct children *c, uint32_t count)
+{
+	struct job_survey *survey = mmap(NULL, size_of_survey(count), PROT_READ | PROT_WRITE,
+					 MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+
+	if (survey == MAP_FAILED)
+		return NULL;
+	survey->first_sample = c->disks.sample;
+	return survey;
+}
+
+static struct job_survey *fork_survey(const struct children *c, struct job_survey *survey,
+				      survey_task *task)
+{
+	const pid_t pid = fork();
+
+	if (pid == 0)
+		run_survey(c, survey, task);
+	if (pid > 0) {
+		survey->pid = pid;
+		return survey;
+	}
+	job_survey_close(survey);
+	return NULL;
 }
 
 struct job_survey *job_survey_start(const struct children *c, bool measures_jobs,
@@ -146,29 +198,29 @@ struct job_survey *job_survey_start(const struct children *c, bool measures_jobs
 	LIST_FOREACH (child, &c->running, link) {
 		count++;
 	}
-	struct job_survey *survey = mmap(NULL, size_of_survey(count), PROT_READ | PROT_WRITE,
-					 MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+	struct job_survey *survey = create_survey(c, count);
 
-	if (survey == MAP_FAILED)
+	if (survey == NULL)
 		return NULL;
 	survey->measures_jobs = measures_jobs;
-	survey->first_sample = c->disks.sample;
 	LIST_FOREACH (child, &c->running, link) {
 		if (child->cache.s[0] != '\0' && !job_survey_lists_cache(survey, &child->cache) &&
 		    wants_cache(c, &child->cache))
 			survey->jobs[survey->count].cache = child->cache;
 		survey->jobs[survey->count++].leader = child->tree.leader;
 	}
-	const pid_t pid = fork();
+	return fork_survey(c, survey, measure_running);
+}
 
-	if (pid == 0)
-		run_survey(c, survey);
-	if (pid > 0) {
-		survey->pid = pid;
-		return survey;
-	}
-	job_survey_close(survey);
-	return NULL;
+struct job_survey *job_survey_start_cache(const struct children *c,
+					  const struct owner_cache_name *cache, bool is_launched)
+{
+	struct job_survey *survey = create_survey(c, 1);
+
+	if (survey == NULL)
+		return NULL;
+	survey->jobs[survey->count++].cache = *cache;
+	return fork_survey(c, survey, is_launched ? measure_launcher_cache : measure_own_cache);
 }
 
 void job_survey_close(struct job_survey *survey)

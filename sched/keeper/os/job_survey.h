@@ -33,5 +33,8 @@ typedef bool cache_filter(const struct children *c, const struct owner_cache_nam
 /* Returns NULL on failure. The caller reaps the child. */
 struct job_survey *job_survey_start(const struct children *c, bool measures_jobs,
 				    cache_filter *wants_cache);
+/* Of one cache, which needs no running job. The launcher has it if `is_launched`. */
+struct job_survey *job_survey_start_cache(const struct children *c,
+					  const struct owner_cache_name *cache, bool is_launched);
 bool job_survey_lists_cache(const struct job_survey *survey, const struct owner_cache_name *cache);
 void job_survey_close(struct job_survey *survey); /* accepts NULL */

@@ -245,7 +245,9 @@ static struct launcher_reply measure_job(struct supervisor *s,
 	if (request->force && !s->has_trimmed_caches)
 		workdirs_trim_image_caches(&s->starter.workdirs);
 	s->has_trimmed_caches |= request->force;
-	if (request->cache.s[0] != '\0')
+	if (request->uid == LAUNCHER_ANY_UID)
+		workdirs_measure_any_cache(&s->starter.workdirs, &request->cache, &usage);
+	else if (request->cache.s[0] != '\0')
 		workdirs_measure_cache(&s->starter.workdirs, &request->cache, request->uid, &usage);
 	else
 		workdirs_measure(&s->starter.workdirs, request->attempt, request->uid,

@@ -448,16 +448,36 @@ void workdirs_measure(const struct workdirs *w, struct attempt attempt, uid_t ui
 		unlinked_files_add(supervisor, work.st_dev, usage);
 }
 
+static void measure_cache_in(const struct workdirs *w, const char *account,
+			     const struct owner_cache_name *name, struct tree_usage *usage)
+{
+	AUTO_FD account_fd = directory_open(w->work_fd, account);
+
+	if (account_fd >= 0 && owner_cache_parse(name->s, NULL))
+		tree_usage_add(account_fd, name->s, usage);
+}
+
 void workdirs_measure_cache(const struct workdirs *w, const struct owner_cache_name *name,
 			    uid_t uid, struct tree_usage *usage)
 {
 	char account[16];
 
 	snprintf(account, sizeof(account), "%u", (unsigned)uid);
-	AUTO_FD account_fd = directory_open(w->work_fd, account);
+	measure_cache_in(w, account, name, usage);
+}
 
-	if (account_fd >= 0 && owner_cache_parse(name->s, NULL))
-		tree_usage_add(account_fd, name->s, usage);
+void workdirs_measure_any_cache(const struct workdirs *w, const struct owner_cache_name *name,
+				struct tree_usage *usage)
+{
+	DIR *accounts = directory_list(w->work_fd, ".");
+	uint32_t uid;
+
+	if (accounts == NULL)
+		return;
+	for (const struct dirent *entry; (entry = readdir(accounts)) != NULL;)
+		if (text_to_u32(entry->d_name, &uid) == OK)
+			measure_cache_in(w, entry->d_name, name, usage);
+	closedir(accounts);
 }
 
 void workdirs_name_private(const char *root, struct attempt attempt, uid_t uid, pid_t supervisor,

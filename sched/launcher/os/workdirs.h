@@ -72,6 +72,10 @@ void workdirs_measure(const struct workdirs *w, struct attempt attempt, uid_t ui
 		      struct tree_usage *usage);
 void workdirs_measure_cache(const struct workdirs *w, const struct owner_cache_name *name,
 			    uid_t uid, struct tree_usage *usage);
+/* In every account. Another user could add to this size, so it must only be a baseline: a larger one
+ * gets no job stopped. */
+void workdirs_measure_any_cache(const struct workdirs *w, const struct owner_cache_name *name,
+				struct tree_usage *usage);
 /* Set the paths that such a job's private workdir and TMPDIR have, if it has them. */
 void workdirs_name_private(const char *root, struct attempt attempt, uid_t uid, pid_t supervisor,
 			   struct file_ownership *out);

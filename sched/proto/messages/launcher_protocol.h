@@ -51,6 +51,9 @@ struct launch_order {
 	struct owner_cache_name cache; /* among those of the job's account */
 };
 
+/* MEASURE's `uid` for a cache whose job has not started, and so has no known account. */
+#define LAUNCHER_ANY_UID UINT32_MAX
+
 /* The values of both enums are wire format. */
 enum launcher_request_type {
 	LAUNCHER_PROBE,
