@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "core/base/text.h"
@@ -130,15 +131,25 @@ static uint64_t mask_of_all(const struct gpu_list *gpus)
 	return gpus->count < GPUS_MAX ? (UINT64_C(1) << gpus->count) - 1 : UINT64_MAX;
 }
 
-/* Under the units, the keeper or the launcher can give jobs groups that the agent lacks, so a
- * device's mode counts only where the agent starts its own keeper. */
+/* An ACL shows in the group's bits. */
+static bool is_only_for_root(const char *path)
+{
+	struct stat st;
+
+	return stat(path, &st) == 0 && st.st_uid == 0 && !(st.st_mode & (S_IRWXG | S_IRWXO));
+}
+
+/* Jobs may have other accounts and groups than the agent. The keeper tests those that it provides
+ * (sched/keeper/os/self_test_run.h). A submitter may be in any group. */
 static bool is_denied(const char *path, const struct config *config)
 {
 	const int errnum = gpu_device_access(path);
 
-	if (errnum == EACCES)
-		return !config->keeper_socket[0] && config->job_account != JOB_ACCOUNT_SUBMITTER;
-	return errnum == EPERM;
+	if (errnum == EPERM)
+		return true;
+	if (config->job_account == JOB_ACCOUNT_SUBMITTER)
+		return is_only_for_root(path);
+	return errnum == EACCES && !config->keeper_socket[0];
 }
 
 /* Whether /dev is the kernel's, and not a container's selection of devices. */
@@ -221,7 +232,7 @@ static bool add_resource(const struct gpu_list *gpus, uint64_t offered, struct c
 	return append_item(config->resources, sizeof(config->resources), items);
 }
 
-bool gpu_settings_apply(const struct gpu_list *gpus, struct config *config)
+bool gpu_settings_apply(struct gpu_list *gpus, struct config *config)
 {
 	struct resource_set configured;
 
@@ -232,6 +243,7 @@ bool gpu_settings_apply(const struct gpu_list *gpus, struct config *config)
 
 	if (offered == 0 || resource_set_find(&configured, RESOURCE_GPU))
 		return add_labels(gpus, offered, config);
+	gpus->auto_offered = offered;
 	return configured.count < WORKER_RESOURCES_MAX && add_resource(gpus, offered, config) &&
 	       add_labels(gpus, offered, config);
 }

@@ -12,7 +12,7 @@ struct gpu_list *gpu_settings_detect(const struct config *config);
 uint64_t gpu_settings_offered(const struct gpu_list *gpus, const struct config *config);
 /* Add to the settings `resources` and `labels`; configured values win. `gpus` may be NULL. Returns
  * false if some labels did not fit. */
-bool gpu_settings_apply(const struct gpu_list *gpus, struct config *config);
+bool gpu_settings_apply(struct gpu_list *gpus, struct config *config);
 
 struct gpu_note {
 	bool is_warning;

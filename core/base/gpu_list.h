@@ -26,7 +26,13 @@ struct gpu {
 struct gpu_list {
 	enum gpu_vendor vendor;
 	uint32_t count;
+	uint64_t auto_offered; /* the mask of those that `auto` has added to `resources` */
 	struct gpu items[GPUS_MAX];
+};
+
+/* Masks of the GPUs whose devices jobs may not open. */
+struct closed_gpus {
+	uint64_t plain, isolated;
 };
 
 /* Whether the list has any GPU, and those in the mask all have a UUID. `list` may be NULL. */

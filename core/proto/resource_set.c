@@ -26,6 +26,24 @@ static int compare_u64(uint64_t a, uint64_t b)
 	return (a > b) - (a < b);
 }
 
+void resource_set_remove_devices(struct resource_set *set, const char *name, uint64_t devices)
+{
+	const struct resource *found = resource_set_find(set, name);
+
+	if (!found || !(found->devices & devices))
+		return;
+	const size_t index = (size_t)(found - set->items);
+	struct resource *item = &set->items[index];
+
+	item->devices &= ~devices;
+	item->count = (uint32_t)__builtin_popcountll(item->devices);
+	if (item->count > 0)
+		return;
+	set->count--;
+	memmove(item, item + 1, (set->count - index) * sizeof(*item));
+	set->items[set->count] = (struct resource){0};
+}
+
 int resource_set_compare(const struct resource_set *a, const struct resource_set *b)
 {
 	int order = compare_u64(a->count, b->count);

@@ -29,6 +29,8 @@ struct resource_set {
 
 /* Returns NULL if the set lacks `name`. */
 const struct resource *resource_set_find(const struct resource_set *set, const char *name);
+/* Take the devices in the mask out of the item `name`, and remove the item if none is left. */
+void resource_set_remove_devices(struct resource_set *set, const char *name, uint64_t devices);
 int resource_set_compare(const struct resource_set *a, const struct resource_set *b);
 
 /* The parsers return NULL, or a static error message. Names are folded to lower case. */

@@ -74,6 +74,7 @@ struct keeper {
 	bool sends_status;
 	struct self_test self_test;
 	struct self_test isolation_test;
+	struct closed_gpus closed_gpus;
 	struct self_test guard_test;
 	struct self_test launcher_test;
 	uint64_t lease_expires_us; /* 0: no lease yet */

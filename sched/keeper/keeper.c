@@ -22,6 +22,7 @@ struct keeper *keeper_open(const struct keeper_config *config)
 	k->sends_status = config->sends_status;
 	k->self_test = config->self_test;
 	k->isolation_test = config->isolation_test;
+	k->closed_gpus = config->closed_gpus;
 	k->idle_since_us = config->now_us;
 	k->idle_timeout_ms = KEEPER_FIRST_AGENT_TIMEOUT_MS;
 	return k;

@@ -20,6 +20,7 @@
  *     to stay unpacked. */
 #pragma once
 
+#include "core/base/gpu_list.h"
 #include <stdint.h>
 
 #include "core/machine/event.h"
@@ -48,6 +49,7 @@ struct keeper_config {
 	const char *cgroup;
 	struct self_test self_test; /* if it failed, every SPAWN is refused */
 	struct self_test isolation_test;
+	struct closed_gpus closed_gpus;
 };
 
 struct keeper;

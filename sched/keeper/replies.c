@@ -81,6 +81,7 @@ static void send_list_end(struct keeper *k, struct outbox *outbox)
 						      .holds_output = true,
 						      .sends_status = k->sends_status,
 						      .capabilities = k->capabilities,
+						      .closed_gpus = k->closed_gpus,
 						      .self_test = k->self_test,
 						      .launcher_test = k->launcher_test,
 						      .isolation_test = k->isolation_test}};

@@ -95,6 +95,7 @@ struct worker {
 	uint64_t max_output;
 	uint64_t image_cache_max;
 	const struct gpu_list *gpus;
+	uint64_t withheld_gpus; /* of those in `capacity`, because no job may open them */
 	uint64_t output_keep_us;
 	bool has_output_keep_s; /* otherwise output_keep_us applies only to cache */
 	uint64_t spool_max;

@@ -116,6 +116,19 @@ uint32_t isolation_limit_capabilities(const struct isolation *isolation, uint32_
 	return capabilities;
 }
 
+uint64_t isolation_closed_gpus(const struct isolation *isolation)
+{
+	const struct closed_gpus *closed = &isolation->closed_gpus;
+
+	if (isolation->config.as_submitter)
+		return 0;
+	if (isolates_all(isolation))
+		return closed->isolated;
+	if (isolates_only_others(isolation) && isolation_obstacle(isolation) == NULL)
+		return closed->plain & closed->isolated;
+	return closed->plain;
+}
+
 bool isolation_has_failed(const struct isolation *isolation)
 {
 	return isolation->accounts_test.result == SELF_TEST_FAILED ||

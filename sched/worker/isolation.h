@@ -2,6 +2,7 @@
  * user (sched/proto/messages/job_authors.h). A worker that cannot isolate starts none of them. */
 #pragma once
 
+#include "core/base/gpu_list.h"
 #include "core/machine/outbox.h"
 #include "core/proto/trust.h"
 #include "sched/proto/messages/worker_protocol.h"
@@ -21,6 +22,7 @@ struct isolation {
 	struct self_test launcher_test, accounts_test; /* see isolation_set_launcher() */
 	struct own_jobs_only reported;                 /* see isolation_update_limit() */
 	bool lacks_image_tools;                        /* see EXEC_NO_ISOLATED_IMAGE */
+	struct closed_gpus closed_gpus;
 	bool logged_on, logged_off;
 };
 
@@ -29,6 +31,8 @@ uint32_t isolation_set_launcher(struct isolation *isolation, const struct self_t
 				uint32_t capabilities);
 /* The keeper's `capabilities`, without those that no job has under the present policy. */
 uint32_t isolation_limit_capabilities(const struct isolation *isolation, uint32_t capabilities);
+/* The mask of the GPUs that no job may open under the present policy, as far as the keeper can tell. */
+uint64_t isolation_closed_gpus(const struct isolation *isolation);
 /* Whether all jobs need it or the launcher, and the keeper cannot provide that. */
 bool isolation_has_failed(const struct isolation *isolation);
 /* ISOLATION_ON, ISOLATION_OFF or ISOLATION_FAILED. */

@@ -103,6 +103,24 @@ static void replace_idle_keeper(struct worker *w, struct outbox *outbox)
 	w->keeper_idle_since_us = 0;
 }
 
+/* Returns whether they have changed. GPUs that the setting lists are the admin's own choice. */
+static bool update_withheld_gpus(struct worker *w, struct outbox *outbox)
+{
+	const uint64_t withheld =
+		w->gpus ? w->gpus->auto_offered & isolation_closed_gpus(&w->isolation) : 0;
+
+	if (withheld == w->withheld_gpus)
+		return false;
+	w->withheld_gpus = withheld;
+	if (withheld != 0)
+		outbox_log(
+			outbox, LOG_LEVEL_WARN,
+			"GPU %s cannot be opened by the accounts of jobs, so they do not get it: "
+			"give its devices mode 0666, and restart the agent while it is idle",
+			device_list_text(withheld).s);
+	return true;
+}
+
 /* Returns whether the director needs to be told. */
 static bool update_self_test(struct worker *w, struct outbox *outbox)
 {
@@ -126,7 +144,9 @@ static bool update_self_test(struct worker *w, struct outbox *outbox)
 			   self_test_result_name(test->result), test->detail);
 	if (!w->keeper_is_outdated)
 		isolation_log(&w->isolation, outbox);
-	return isolation_update_limit(&w->isolation) || changed;
+	const bool has_other_gpus = update_withheld_gpus(w, outbox);
+
+	return isolation_update_limit(&w->isolation) || has_other_gpus || changed;
 }
 
 /* The last ATTACH is out of date, whether or not it has been answered. */
@@ -769,6 +789,7 @@ static void handle_list_end(struct worker *w, const struct keeper_message *messa
 	w->keeper_is_outdated = is_outdated(message->list_end.release);
 	w->isolation.launch_test = message->list_end.self_test;
 	w->isolation.isolation_test = message->list_end.isolation_test;
+	w->isolation.closed_gpus = message->list_end.closed_gpus;
 	w->isolation.lacks_image_tools = message->list_end.capabilities & EXEC_NO_ISOLATED_IMAGE;
 	const uint32_t capabilities = isolation_set_launcher(
 		&w->isolation, &message->list_end.launcher_test, message->list_end.capabilities);

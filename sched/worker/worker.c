@@ -262,6 +262,7 @@ static void send_attach(struct worker *w, const struct peer *to, struct outbox *
 	request->joins_drained = w->joins_drained;
 	memcpy(request->name, w->name, sizeof(request->name));
 	request->capacity = w->capacity;
+	resource_set_remove_devices(&request->capacity.named, RESOURCE_GPU, w->withheld_gpus);
 	request->complete = !request->lacks_keeper;
 	request->schema_version = w->schema_version;
 	memcpy(request->shared_settings, w->shared_settings, sizeof(request->shared_settings));

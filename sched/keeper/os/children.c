@@ -77,6 +77,12 @@ struct self_test children_self_test(struct children *c, char *cgroup, const char
 	return test;
 }
 
+static void close_trial_sandbox(struct children *c)
+{
+	if (c->sandboxes != NULL)
+		sandbox_table_expire(c->sandboxes, UINT64_MAX);
+}
+
 struct self_test children_init_isolation(struct children *c, const struct job_namespace *ns,
 					 const char *data_dir, char *const *private_paths)
 {
@@ -86,9 +92,17 @@ struct self_test children_init_isolation(struct children *c, const struct job_na
 	janitor_init(&c->janitor, ns->fd, c->inotify_fd, data_dir);
 	const struct self_test test = self_test_isolation(c->launcher, data_dir);
 
-	if (c->sandboxes != NULL)
-		sandbox_table_expire(c->sandboxes, UINT64_MAX);
+	close_trial_sandbox(c);
 	return test;
+}
+
+struct closed_gpus children_test_gpus(struct children *c, const char *data_dir)
+{
+	const struct closed_gpus closed = {.plain = self_test_gpus(c->launcher, data_dir, false),
+					   .isolated = self_test_gpus(c->launcher, data_dir, true)};
+
+	close_trial_sandbox(c);
+	return closed;
 }
 
 void children_set_launcher(struct children *c, struct launcher_client *client)
@@ -115,8 +129,7 @@ static uint32_t find_image_capabilities(struct children *c, const struct job_nam
 		return without_images;
 	const bool works_isolated = self_test_image_tools(c->launcher, data_dir, true);
 
-	if (c->sandboxes != NULL)
-		sandbox_table_expire(c->sandboxes, UINT64_MAX);
+	close_trial_sandbox(c);
 	if (works_isolated)
 		return found;
 	return ns->fd >= 0 ? without_images : found | EXEC_NO_ISOLATED_IMAGE;

@@ -10,6 +10,7 @@
  * exited, or until SIGKILL. */
 #pragma once
 
+#include "core/base/gpu_list.h"
 #include <stdint.h>
 
 #include "core/config/job_rlimits.h"
@@ -41,6 +42,8 @@ void children_set_rlimits(struct children *c, const struct job_rlimits *configur
 /* The options that can be enforced here, as EXEC_CAP_* bits. Call after children_init_isolation(). */
 uint32_t children_capabilities(struct children *c, const struct job_namespace *ns,
 			       const char *data_dir);
+/* Likewise. */
+struct closed_gpus children_test_gpus(struct children *c, const char *data_dir);
 /* Spawn a child asynchronously. An exec failure is also written to the job's stderr file. */
 void children_spawn(struct children *c, const struct spawn_request *spawn, uint64_t now_us);
 /* Fill `out` with the EVENT_SPAWNED of a finished spawn, successful or not. The caller sets

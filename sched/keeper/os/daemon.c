@@ -578,11 +578,13 @@ static bool daemon_init(struct keeper_daemon *d, const struct options *options,
 		d->children, &options->job_namespace, options->data_dir, options->private_paths);
 	const uint32_t capabilities =
 		children_capabilities(d->children, &options->job_namespace, options->data_dir);
+	const struct closed_gpus closed_gpus = children_test_gpus(d->children, options->data_dir);
 	d->keeper = keeper_open(&(struct keeper_config){.now_us = clock_now_us(),
 							.pid = getpid(),
 							.cgroup = cgroup->path,
 							.self_test = test,
 							.isolation_test = isolation_test,
+							.closed_gpus = closed_gpus,
 							.sends_status = true,
 							.capabilities = capabilities});
 	d->agent_fd = -1;

@@ -6,10 +6,13 @@
 #include <pthread.h>
 #include <signal.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "core/os/gpu_detect.h"
 #include "sched/keeper/keeper.h"
 #include "sched/proto/exec/exec_options.h"
 #include "sched/spawn/image_helper.h"
@@ -192,6 +195,39 @@ bool self_test_image_tools(struct launcher *launcher, const char *data_dir, bool
 		"install both in /usr/bin or /usr/local/bin\n",
 		isolated ? "isolated jobs" : "jobs");
 	return false;
+}
+
+/* A node that is missing may yet be created. */
+static bool is_device_closed(struct trial trial, const char *path)
+{
+	const mode_t everybody = S_IRUSR | S_IWUSR | S_IRGRP | S_IWGRP | S_IROTH | S_IWOTH;
+	struct stat st;
+
+	if (stat(path, &st) != 0 || (st.st_mode & everybody) == everybody)
+		return false;
+	trial.argv = (const char *const[]){"test", "-r", path, "-a", "-w", path, NULL};
+	(void)try_without_limits(&trial);
+	return trial.exit_code == 1;
+}
+
+uint64_t self_test_gpus(struct launcher *launcher, const char *data_dir, bool isolated)
+{
+	const struct trial trial = {
+		.launcher = launcher, .data_dir = data_dir, .isolated = isolated};
+	struct gpu_list *gpus = gpu_detect();
+	bool lacks_control = false;
+	uint64_t closed = 0;
+
+	if (gpus == NULL)
+		return 0;
+	for (const char *const *path = gpu_control_paths(gpus->vendor); *path != NULL; path++)
+		lacks_control = lacks_control || is_device_closed(trial, *path);
+	for (uint32_t i = 0; i < gpus->count; i++)
+		if (lacks_control ||
+		    is_device_closed(trial, gpu_device_path(gpus->vendor, &gpus->items[i]).s))
+			closed |= UINT64_C(1) << i;
+	free(gpus);
+	return closed;
 }
 
 struct self_test self_test_run(struct launcher *launcher, struct cgroup_controllers *controllers,

@@ -16,3 +16,5 @@ struct self_test self_test_run(struct launcher *launcher, struct cgroup_controll
 struct self_test self_test_isolation(struct launcher *launcher, const char *data_dir);
 /* Whether such a job can run the skopeo and umoci that it would be given. Logs it if not. */
 bool self_test_image_tools(struct launcher *launcher, const char *data_dir, bool isolated);
+/* The mask of the GPUs of gpu_detect() that such a job may not open. */
+uint64_t self_test_gpus(struct launcher *launcher, const char *data_dir, bool isolated);

@@ -159,7 +159,9 @@ CODEC_TABLE(list_end, keeper_message,
 	    FIELDS_IF_SET(FIELD_STR(list_end.release)),
 	    FIELDS_IF_SET(FIELD_BOOL(list_end.starts_early)),
 	    FIELDS_IF_SET(FIELD_BOOL(list_end.sends_status)),
-	    FIELDS_IF_SET(FIELD_BOOL(list_end.holds_output)));
+	    FIELDS_IF_SET(FIELD_BOOL(list_end.holds_output)),
+	    FIELDS_IF_SET(FIELD_U64(list_end.closed_gpus.plain),
+			  FIELD_U64(list_end.closed_gpus.isolated)));
 
 static bool refused_needs_reason(const void *message)
 {

@@ -23,6 +23,7 @@
  * the message type. Unknown trailing fields are skipped; an unknown type is ERR_VERSION. */
 #pragma once
 
+#include "core/base/gpu_list.h"
 #include <stdint.h>
 
 #include "core/base/bytes.h"
@@ -178,6 +179,7 @@ struct keeper_message {
 			/* Whether it can isolate jobs. */
 			struct self_test isolation_test;
 			struct self_test launcher_test; /* likewise, whether the launcher works */
+			struct closed_gpus closed_gpus;
 			char release[VERSION_MAX_LEN + 1]; /* may be "" from an outdated keeper */
 			/* UPGRADE_FROM(0.6.0): only its agent reads starts_early. */
 			bool starts_early;
