@@ -147,6 +147,14 @@ struct fit_text fit_too_small_reason(const struct worker_entry *worker, const st
 	return out;
 }
 
+struct fit_text fit_held_reason(struct id holder)
+{
+	struct fit_text out;
+
+	snprintf(out.s, sizeof(out.s), "keeping room for job %.8s", id_text(holder).s);
+	return out;
+}
+
 struct fit_text fit_reason(const struct worker_entry *worker, const struct job_size *size,
 			   enum fit fit)
 {
@@ -183,8 +191,7 @@ struct fit_text fit_reason(const struct worker_entry *worker, const struct job_s
 			out.s, sizeof(out.s),
 			"the job would count as the whole worker, which is over its owner's limit");
 	} else if (fit == FIT_HELD) {
-		snprintf(out.s, sizeof(out.s), "keeping room for job %.8s",
-			 id_text(worker->holds[size->preemptible].job).s);
+		out = fit_held_reason(worker->holds[size->preemptible].job);
 	}
 	return out;
 }

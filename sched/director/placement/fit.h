@@ -38,3 +38,5 @@ struct fit_text fit_reason(const struct worker_entry *worker, const struct job_s
 /* Such as "needs 4 gpu, has 2", for a job that fit_is_possible() rejects. */
 struct fit_text fit_too_small_reason(const struct worker_entry *worker,
 				     const struct job_size *size);
+/* That of FIT_HELD. */
+struct fit_text fit_held_reason(struct id holder);

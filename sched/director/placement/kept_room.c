@@ -67,7 +67,7 @@ static bool has_name_of(const struct job_index *index, const struct job_entry *j
 			const struct job_entry *newest)
 {
 	return job == newest ||
-	       (job->is_always && always_limits_find_successor(index, job) == newest);
+	       (newest && job->is_always && always_limits_find_successor(index, job) == newest);
 }
 
 /* Of the running jobs, without those of the name whose latest job is `self`. */
@@ -87,7 +87,7 @@ static bool fits(const struct usage *usage, const struct job_need *need)
 {
 	if (usage->has_job_alone || (need->alone && usage->job_count > 0))
 		return false;
-	return usage->always_count < WORKER_ALWAYS_JOBS_MAX &&
+	return (!need->size.is_always || usage->always_count < WORKER_ALWAYS_JOBS_MAX) &&
 	       room_fits(&usage->free, &usage->worker->capacity, &need->size);
 }
 
@@ -287,6 +287,58 @@ uint32_t kept_room_list(const struct job_index *index, struct kept_room **out)
 	return count;
 }
 
+static uint32_t first_room_on(struct kept_rooms rooms, uint32_t worker)
+{
+	uint32_t low = 0, high = rooms.count;
+
+	while (low < high) {
+		const uint32_t middle = low + (high - low) / 2;
+
+		if (rooms.items[middle].worker < worker)
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	return low;
+}
+
+/* Add the worker's rooms, except that of `self`. Returns the job of one of them, or id_none. */
+static struct id add_rooms(struct usage *usage, struct kept_rooms rooms,
+			   const struct job_entry *self)
+{
+	const uint32_t worker = usage->worker->table_index;
+	struct id keeper = id_none;
+
+	for (uint32_t i = first_room_on(rooms, worker);
+	     i < rooms.count && rooms.items[i].worker == worker; i++) {
+		if (rooms.items[i].job == self)
+			continue;
+		add_job(usage, &rooms.items[i].size);
+		keeper = rooms.items[i].job->id;
+	}
+	return keeper;
+}
+
+struct id *kept_room_find_keepers(const struct job_index *index, struct kept_rooms rooms,
+				  const struct job_need *need, const struct job_entry *self)
+{
+	if (rooms.count == 0)
+		return nullptr;
+	const struct worker_table *table = index->workers;
+	struct id *keepers = must_calloc(table->count, sizeof(*keepers));
+
+	for (uint32_t i = 0; i < rooms.count; i = first_room_on(rooms, rooms.items[i].worker + 1)) {
+		const uint32_t worker = rooms.items[i].worker;
+		struct usage usage = usage_of(index, table->entries[worker], self);
+		const bool fits_otherwise = fits(&usage, need);
+		const struct id keeper = add_rooms(&usage, rooms, self);
+
+		if (fits_otherwise && !fits(&usage, need))
+			keepers[worker] = keeper;
+	}
+	return keepers;
+}
+
 bool kept_room_avoid(const struct job_index *index, const struct job_entry *job, uint32_t *member)
 {
 	if (!kept_room_exists(index))
@@ -309,11 +361,11 @@ bool kept_room_avoid(const struct job_index *index, const struct job_entry *job,
 }
 
 struct room_search kept_room_find_for_replacement(const struct job_index *index,
+						  struct kept_rooms rooms,
 						  const struct job_flow *flow,
 						  const struct job_entry *newest)
 {
 	const struct placement_requirements req = placement_flow_requirements(index->workers, flow);
-	struct claims claims = claims_open(index);
 	struct room_search found = {0};
 
 	worker_group_refresh(index->workers, req.group);
@@ -325,11 +377,13 @@ struct room_search kept_room_find_for_replacement(const struct job_index *index,
 			continue;
 		if (!is_eligible(index->workers, worker, &req))
 			continue;
-		if (fits_beside_claims(&claims, worker, &req.need, newest))
+		struct usage usage = usage_of(index, worker, newest);
+
+		(void)add_rooms(&usage, rooms, newest);
+		if (fits(&usage, &req.need))
 			found.worker = worker;
 		else
 			found.without_room = worker;
 	}
-	claims_close(&claims);
 	return found;
 }

@@ -21,11 +21,21 @@ struct kept_room {
 	struct resource_set named; /* for `size` */
 };
 
+/* What kept_room_list() has returned. */
+struct kept_rooms {
+	struct kept_room *items;
+	uint32_t count;
+};
+
 /* Whether any job may keep room. */
 bool kept_room_exists(const struct job_index *index);
 /* The rooms that a plan must add to the running jobs, sorted by worker. Returns their number. The caller
  * frees `*out`. */
 uint32_t kept_room_list(const struct job_index *index, struct kept_room **out);
+/* For the `kept_for` of placement_requirements. The rooms and jobs of the name whose latest job is `self`, which may be
+ * NULL, are not in the way. The caller frees the result. */
+struct id *kept_room_find_keepers(const struct job_index *index, struct kept_rooms rooms,
+				  const struct job_need *need, const struct job_entry *self);
 /* For a start without a plan. If that of `job` on the group's `*member` would take another job's room, look for
  * another member. Returns false if there is none. */
 bool kept_room_avoid(const struct job_index *index, const struct job_entry *job, uint32_t *member);
@@ -43,5 +53,6 @@ struct room_search {
 
 /* Look for a room for a job of `flow` that would replace `newest`, the latest job of its name. */
 struct room_search kept_room_find_for_replacement(const struct job_index *index,
+						  struct kept_rooms rooms,
 						  const struct job_flow *flow,
 						  const struct job_entry *newest);

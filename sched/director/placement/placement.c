@@ -67,6 +67,18 @@ enum placement_reject placement_check_attributes(const struct worker_table *tabl
 	return placement_avoidance_reason(req, worker) ? PLACEMENT_AVOIDED : PLACEMENT_OK;
 }
 
+struct id placement_find_keeper(const struct placement_requirements *req,
+				const struct worker_entry *worker)
+{
+	return req->kept_for ? req->kept_for[worker->table_index] : id_none;
+}
+
+static enum placement_reject check_kept_room(const struct worker_entry *worker,
+					     const struct placement_requirements *req)
+{
+	return id_is_none(placement_find_keeper(req, worker)) ? PLACEMENT_OK : PLACEMENT_NO_ROOM;
+}
+
 /* A job with `always` moves when a window begins, and is not delayed by the reservations of others. */
 static enum placement_reject check_without_slot(const struct worker_table *table,
 						const struct worker_entry *worker,
@@ -77,7 +89,8 @@ static enum placement_reject check_without_slot(const struct worker_table *table
 	if (worker->slots == 0 || !worker_entry_is_schedulable(table, worker) ||
 	    worker->always_count >= WORKER_ALWAYS_JOBS_MAX)
 		return PLACEMENT_WORKER_UNAVAILABLE;
-	return fit_check(worker, &req->need, NULL) == FIT_OK ? PLACEMENT_OK : PLACEMENT_NO_ROOM;
+	return fit_check(worker, &req->need, NULL) == FIT_OK ? check_kept_room(worker, req)
+							     : PLACEMENT_NO_ROOM;
 }
 
 enum placement_reject placement_check(const struct worker_table *table,
@@ -99,7 +112,8 @@ enum placement_reject placement_check(const struct worker_table *table,
 	const enum fit fit = fit_check(worker, &req->need, req->flow);
 	const bool is_held = fit == FIT_HELD || fit == FIT_CLAIMED;
 
-	return fit == FIT_OK || (is_held && req->passes_holds) ? PLACEMENT_OK : PLACEMENT_NO_ROOM;
+	return fit == FIT_OK || (is_held && req->passes_holds) ? check_kept_room(worker, req)
+							       : PLACEMENT_NO_ROOM;
 }
 
 /* --- requirements --- */

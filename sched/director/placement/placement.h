@@ -29,6 +29,8 @@ struct placement_requirements {
 	struct bytes affinity_key; /* equal keys prefer the same worker; may be empty */
 	struct id preferred;       /* a worker that has the job's data, or id_none */
 	bool passes_holds; /* the plan would start the job, so reservations are not in its way */
+	/* NULL, or by table_index the job whose kept room is in its way there, or id_none. See kept_room.h. */
+	const struct id *kept_for;
 	struct job_need need;
 	const struct job_flow *flow; /* NULL for no job in particular */
 	enum avoidance avoidance;
@@ -84,6 +86,9 @@ enum placement_reject placement_check_attributes(const struct worker_table *tabl
 /* Why the job avoids the worker, as a phrase, or NULL if it does not. */
 const char *placement_avoidance_reason(const struct placement_requirements *req,
 				       const struct worker_entry *worker);
+/* The entry of `kept_for`. */
+struct id placement_find_keeper(const struct placement_requirements *req,
+				const struct worker_entry *worker);
 /* The first filter that rejects the worker, or PLACEMENT_OK. */
 enum placement_reject placement_check(const struct worker_table *table,
 				      const struct worker_entry *worker,

@@ -86,6 +86,16 @@ static const char *missing_feature(const struct worker_entry *worker,
 	return missing & EXEC_CAP_OWN_LEASE ? LACKS_OWN_LEASE : NULL;
 }
 
+static struct fit_text no_room_reason(const struct worker_entry *worker,
+				      const struct placement_requirements *req)
+{
+	const struct id keeper = placement_find_keeper(req, worker);
+
+	if (!id_is_none(keeper))
+		return fit_held_reason(keeper);
+	return fit_reason(worker, requested_size(req), fit_check(worker, &req->need, req->flow));
+}
+
 const char *placement_warning(const struct placement_requirements *req,
 			      char out[PLACEMENT_REASON_MAX])
 {
@@ -187,10 +197,7 @@ const char *placement_reject_reason(const struct worker_table *table,
 		return window_wait_reason(table, window_find_obstacle(table, worker, req->flow),
 					  out);
 	case PLACEMENT_NO_ROOM:
-		append(&text, "%s",
-		       fit_reason(worker, requested_size(req),
-				  fit_check(worker, &req->need, req->flow))
-			       .s);
+		append(&text, "%s", no_room_reason(worker, req).s);
 		break;
 	case PLACEMENT_WORKER_UNAVAILABLE:
 		if (worker_entry_reject_detail(worker))

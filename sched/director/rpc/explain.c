@@ -3,6 +3,7 @@
  * They make the same plan as the scheduling loop, but assign nothing. */
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "core/base/text.h"
 #include "core/proto/listing_query.h"
@@ -110,14 +111,28 @@ static void explain_new_job(struct director *d, const struct rpc_request *reques
 	struct placement_requirements requirements =
 		placement_flow_requirements(&d->workers, entry.flow);
 
+	const bool is_refused =
+		limit_checks_admit(d, owner_of_caller(d->map, &reply->caller), &job.spec, reason);
+	const struct worker_entry *next = preview.awaits_room ? NULL : preview.workers[0];
+	struct replacement_preview replacement = {0};
+
+	if (!is_refused && spec->always)
+		replacement = submit_replacement_describe(
+			d, spec, &reply->caller, preview.kept_rooms, summary, sizeof(summary));
+	struct id *kept_for = kept_room_find_keepers(&d->jobs, preview.kept_rooms,
+						     &requirements.need, replacement.replaced);
+
 	requirements.passes_holds = preview.worker_count > 0;
-	if (limit_checks_admit(d, owner_of_caller(d->map, &reply->caller), &job.spec, reason))
+	requirements.kept_for = kept_for;
+	if (is_refused)
 		snprintf(summary, sizeof(summary), "it would be refused: %s", reason);
-	else if (!spec->always ||
-		 !submit_replacement_describe(d, spec, &reply->caller, summary, sizeof(summary)))
+	else if (replacement.replaced)
+		next = replacement.room;
+	else
 		describe_new_job(d, &entry, &preview, &requirements, summary, sizeof(summary));
-	rpc_list_candidates(d, request, &requirements,
-			    preview.awaits_room ? NULL : preview.workers[0], summary, reply);
+	rpc_list_candidates(d, request, &requirements, next, summary, reply);
+	free(kept_for);
+	free(preview.kept_rooms.items);
 	fair_queue_remove(queue, entry.flow, &entry.queue_node);
 	fair_queue_unref_flow(queue, entry.flow);
 }
@@ -307,6 +322,7 @@ static void describe_queued(struct director *d, const struct job_entry *entry, c
 	uint64_t start_us;
 
 	assign_preview(d, job_entry_queued_step(entry), NULL, &preview);
+	free(preview.kept_rooms.items);
 	const enum forecast_result result = wait_reason_forecast(d, entry, &start_us);
 
 	snprintf(out, size, "it is queued: %s", wait_reason_queued(d, entry, reason));
@@ -452,13 +468,30 @@ static void describe_job(struct director *d, const struct job_entry *entry, cons
 			 job->reason[0] ? ": " : "", job->reason);
 }
 
+static void list_candidates_of_queued(struct director *d, const struct rpc_request *request,
+				      const struct job_entry *entry, const char *summary,
+				      const struct reply_target *reply)
+{
+	struct placement_requirements requirements =
+		placement_flow_requirements(&d->workers, entry->flow);
+	struct kept_rooms rooms = {0};
+
+	if (entry->is_always) /* the holds of the plan stop other jobs */
+		rooms.count = kept_room_list(&d->jobs, &rooms.items);
+	struct id *kept_for = kept_room_find_keepers(&d->jobs, rooms, &requirements.need, entry);
+
+	requirements.kept_for = kept_for;
+	rpc_list_candidates(d, request, &requirements, NULL, summary, reply);
+	free(kept_for);
+	free(rooms.items);
+}
+
 void rpc_handle_job_explain(struct director *d, const struct rpc_request *request,
 			    const struct reply_target *reply)
 {
 	char prefix[JOB_REF_LEN + 1], summary[SUMMARY_TEXT_MAX];
 	const char *const columns[] = {worker_columns[CANDIDATE_ANSWER].name, NULL};
 	struct listing_builder listing;
-	struct placement_requirements requirements;
 	AUTO_JOB_VIEW view = {0};
 
 	if (!DECODE_OR_REFUSE(d, request, reply, job_request_decode, prefix))
@@ -489,8 +522,7 @@ void rpc_handle_job_explain(struct director *d, const struct rpc_request *reques
 	const struct job_entry *waiting = job_entry_queued_step(entry);
 	if (waiting->state == JOB_QUEUED && waiting->flow && !waiting->pinned &&
 	    !job_index_in_stopped_array(&d->jobs, waiting)) {
-		requirements = placement_flow_requirements(&d->workers, waiting->flow);
-		rpc_list_candidates(d, request, &requirements, NULL, summary, reply);
+		list_candidates_of_queued(d, request, waiting, summary, reply);
 		return;
 	}
 	listing_init(&listing, columns, FRAME_MAX / 2);

@@ -2,6 +2,7 @@
 #include "sched/director/rpc/submit_replacement.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "sched/director/control/context.h"
@@ -9,7 +10,6 @@
 #include "sched/director/control/txn.h"
 #include "sched/director/control/workers/announce.h"
 #include "sched/director/placement/always_limits.h"
-#include "sched/director/placement/kept_room.h"
 
 /* Among the owner's jobs of one name. Each may be NULL. */
 struct predecessors {
@@ -78,7 +78,8 @@ struct verdict {
 };
 
 static struct verdict check_start(struct director *d, const struct job_spec *spec,
-				  const struct principal *caller, const struct predecessors *old)
+				  const struct principal *caller, const struct predecessors *old,
+				  struct kept_rooms rooms)
 {
 	struct job job = {.spec = *spec, .uid = caller->uid, .submitted_us = txn_time(d)};
 
@@ -91,7 +92,7 @@ static struct verdict check_start(struct director *d, const struct job_spec *spe
 
 	if (verdict.fits_limits) {
 		const struct room_search found =
-			kept_room_find_for_replacement(&d->jobs, flow, old->newest);
+			kept_room_find_for_replacement(&d->jobs, rooms, flow, old->newest);
 
 		verdict.room = found.worker;
 		if (!verdict.room)
@@ -103,14 +104,17 @@ static struct verdict check_start(struct director *d, const struct job_spec *spe
 	return verdict;
 }
 
-bool submit_replacement_describe(struct director *d, const struct job_spec *spec,
-				 const struct principal *caller, char *out, size_t size)
+struct replacement_preview submit_replacement_describe(struct director *d,
+						       const struct job_spec *spec,
+						       const struct principal *caller,
+						       struct kept_rooms rooms, char *out,
+						       size_t size)
 {
 	const struct predecessors old = find_predecessors(d, spec->name, caller);
 
 	if (!old.newest)
-		return false;
-	const struct verdict verdict = check_start(d, spec, caller, &old);
+		return (struct replacement_preview){0};
+	const struct verdict verdict = check_start(d, spec, caller, &old, rooms);
 	const struct id_text id = id_text(old.newest->id);
 
 	if (verdict.room)
@@ -121,7 +125,7 @@ bool submit_replacement_describe(struct director *d, const struct job_spec *spec
 	else
 		snprintf(out, size, "it would replace job %.8s, and wait: %s", id.s,
 			 verdict.obstacle);
-	return true;
+	return (struct replacement_preview){.replaced = old.newest, .room = verdict.room};
 }
 
 bool submit_replacement_admit(struct director *d, struct submit_request *submit,
@@ -132,8 +136,12 @@ bool submit_replacement_admit(struct director *d, struct submit_request *submit,
 
 	if (!old.newest)
 		return true;
-	const struct verdict verdict = check_start(d, &submit->spec, &reply->caller, &old);
+	struct kept_rooms rooms;
 
+	rooms.count = kept_room_list(&d->jobs, &rooms.items);
+	const struct verdict verdict = check_start(d, &submit->spec, &reply->caller, &old, rooms);
+
+	free(rooms.items);
 	submit->always.inherits_place = verdict.fits_limits && always_limits_has_place(old.newest);
 	submit->always.room = verdict.room ? verdict.room->id : id_none;
 	if (verdict.room || !old.at_risk)

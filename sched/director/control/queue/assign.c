@@ -165,6 +165,8 @@ void assign_preview(struct director *d, const struct job_entry *entry, const str
 		for (uint32_t k = 0; k < out->worker_count; k++)
 			out->workers[k] = d->workers.entries[plan.workers[start->first_worker + k]];
 	}
+	out->kept_rooms = (struct kept_rooms){snapshot.kept_rooms, snapshot.kept_room_count};
+	snapshot.kept_rooms = NULL;
 	plan_fini(&plan);
 	snapshot_fini(&snapshot);
 }

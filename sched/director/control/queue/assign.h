@@ -3,6 +3,7 @@
 
 #include "sched/director/control/module.h"
 #include "sched/director/model/job_index.h"
+#include "sched/director/placement/kept_room.h"
 #include "sched/director/placement/planner.h"
 #include "sched/job/spec/spec.h"
 
@@ -16,6 +17,7 @@ struct job_preview {
 	uint32_t worker_count;                         /* 0 if it does not */
 	bool awaits_room;                              /* there, from preemptible jobs */
 	bool has_reservation;
+	struct kept_rooms kept_rooms; /* the caller frees the items */
 };
 
 /* `spec` is that of a job that has no record, and otherwise NULL. */
