@@ -9,6 +9,7 @@ from typing import Any, Callable, Iterator, Sequence
 from . import calls, forwarding, runner
 from .errors import IncompleteOutputError, ProcessError, PythonVersionError, RemoteTraceback, WitanError
 from .job import Job, describe_failure
+from .pieces import Payload
 
 STDERR_TAIL_BYTES = 2000
 
@@ -56,13 +57,13 @@ class Batch:
         self._origin = ""
 
     def pack(self, function: Callable[..., Any], arguments: Sequence[tuple[Any, ...]], keywords: dict[str, Any],
-             initializer: Callable[[], object] | None, known: Sequence[Any] = ()) -> bytes:
-        """Return the job's input, which is empty if no call can be pickled."""
+             initializer: Callable[[], object] | None, known: Sequence[Any] = ()) -> Payload | None:
+        """Return the job's input, unless no call can be pickled."""
         try:
             writer = calls.CallWriter(function, keywords, initializer, known)
         except (Exception, SystemExit) as error:
             self._failure = error
-            return b""
+            return None
         for call in arguments:
             try:
                 writer.add(call)
@@ -72,7 +73,7 @@ class Batch:
             if self._failure is None:
                 self._usable_count += 1
         self._definitions, self.sent_count = writer.definitions, len(writer.calls)
-        return writer.payload() if writer.calls else b""
+        return writer.payload() if writer.calls else None
 
     def receive(self, job: Job) -> None:
         """Wait for the job. If its process died, the calls before that keep their outcomes."""
@@ -148,7 +149,7 @@ class Task:
     """A batch on its way to its future."""
     future: JobFuture
     batch: Batch
-    payload: bytes
+    payload: Payload | None
     is_map: bool
     losses: int = 0
     shortages: int = 0

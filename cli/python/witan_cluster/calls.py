@@ -18,14 +18,15 @@ import threading
 import traceback
 from contextlib import suppress
 from functools import WRAPPER_ASSIGNMENTS, partial
-from types import BuiltinFunctionType, CellType, FunctionType, ModuleType
+from types import BuiltinFunctionType, CellType, FunctionType, MethodType, ModuleType
 from typing import IO, TYPE_CHECKING, Any, Callable, Container, Iterator, Sequence, Union
 from weakref import WeakSet
 
 if TYPE_CHECKING or __package__:
-    from . import classes
+    from . import classes, pieces
 else:
     import witan_classes as classes
+    import witan_pieces as pieces
 
 # An outcome is the sizes of a pickle and a traceback, then both. With a traceback, the pickle is an exception.
 OUTCOME_HEADER = struct.Struct("<QQ")
@@ -35,7 +36,8 @@ received_classes: WeakSet[type] = WeakSet()  # unlike the process's own, a later
 # These are immutable and refer to no other object, so they need no Pickler of their own.
 SCALARS = frozenset({type(None), bool, int, float, str, bytes})
 Arguments = Union[bytes, tuple[Any, ...]]  # a pickle, or scalars
-Function = Union[bytes, int]  # a pickle of it and the keywords, or without keywords, the number of a definition
+# A pickle of it and the keywords, or without keywords, the number of a definition.
+Function = Union[pieces.Received, int]
 State = dict[Union[int, str], Any]  # of a function, by the index of a cell or the name of an attribute
 
 # On the worker: the global variables of the caller's main script, and the names of those that the initializer uses.
@@ -109,7 +111,7 @@ def is_definition(value: Any) -> bool:
 class Pickler(classes.Pickler):
     """Writes a definition as the number that `find_number` returns, or whole if it returns None."""
 
-    def __init__(self, out: IO[bytes], find_number: Callable[[Any], int | None],
+    def __init__(self, out: Any, find_number: Callable[[Any], int | None],
                  known_ids: Container[int] = ()) -> None:
         super().__init__(out, known_ids)
         self.find_number = find_number
@@ -204,14 +206,14 @@ class Definitions:
             raise self.failure
         return self.values[number]
 
-    def unpickler(self, data: bytes, protects_classes: bool = False) -> Unpickler:
-        unpickler = Unpickler(io.BytesIO(data))
+    def unpickler(self, parts: pieces.Received, protects_classes: bool = False) -> Unpickler:
+        unpickler = Unpickler(pieces.open_received(parts))
         unpickler.find_definition, unpickler.protects_classes = self.find_value, protects_classes
         return unpickler
 
     def loads(self, data: bytes) -> Any:
         is_plain = b"witan_" not in data and b"_class_setstate" not in data
-        return pickle.loads(data) if is_plain else self.unpickler(data, protects_classes=True).load()
+        return pickle.loads(data) if is_plain else self.unpickler([data], protects_classes=True).load()
 
     def dumps(self, value: Any) -> bytes:
         if type(value) in SCALARS:
@@ -237,7 +239,7 @@ class DefinitionWriter:
 
     def __init__(self, known: Sequence[Any], has_initializer: bool) -> None:
         self.definitions = Definitions(known)
-        self.stream = io.BytesIO()
+        self.stream = pieces.Sink()
         self.pairs = 0
         self._contained: list[Any] = []
         earlier = Definitions(known)
@@ -295,6 +297,15 @@ class Reference:
         return witan_definition, (self.number,)
 
 
+def code_of(function: Any) -> object:
+    """What the closures, bound methods or instances of one kind have in common."""
+    if type(function) is partial:
+        function = function.func
+    if type(function) is MethodType:
+        function = function.__func__
+    return function.__code__ if type(function) is FunctionType else id(type(function))
+
+
 class CallWriter:
     """Pickles calls of one function. The constructor and add() raise whatever pickling raises."""
 
@@ -304,31 +315,37 @@ class CallWriter:
         self._writer = DefinitionWriter(known, has_initializer=initializer is not None or bool(known))
         self.definitions = self._writer.definitions
         self.calls: list[Arguments] = []
-        self._initializer, _ = self._dump(initializer)
-        self._function: Function
-        self._function, self._function_memo = self._dump((function, keywords))
-        number = self.definitions.find_number(function)
-        if number is not None and not keywords:
-            self._function, self._function_memo = number, None
+        self._code = code_of(function)
+        self._initializer, self._function = pieces.Sink(), pieces.Sink()
+        self._dump(initializer, self._initializer)
+        function_memo = self._dump((function, keywords), self._function)
+        self._function_number = None if keywords else self.definitions.find_number(function)
+        self._function_memo = function_memo if self._function_number is None else None
 
-    def _dump(self, value: Any, memo: Any = None) -> tuple[bytes, Any]:
-        out = io.BytesIO()
+    def _dump(self, value: Any, out: Any, memo: Any = None) -> Any:
+        """Returns the memo."""
         pickler = CallPickler(out, self._writer.define)
         if memo is not None:
             pickler.memo = memo.copy() if isinstance(memo, dict) else memo  # the C pickler makes its own copy
         pickler.dump(value)
-        return out.getvalue(), pickler.memo
+        return pickler.memo
 
     def add(self, arguments: tuple[Any, ...]) -> None:
         """The arguments continue the function's pickle, so that one which is part of the function remains so."""
         if SCALARS.issuperset(map(type, arguments)):
             self.calls.append(arguments)
         else:
-            self.calls.append(self._dump(arguments, self._function_memo)[0])
+            out = io.BytesIO()
+            self._dump(arguments, out, self._function_memo)
+            self.calls.append(out.getvalue())
 
-    def payload(self) -> bytes:
-        return pickle.dumps((self._writer.stream.getvalue(), self._writer.pairs, self._initializer, self._function,
-                             self.calls))
+    def payload(self) -> pieces.Payload:
+        stream, initializer = self._writer.stream.parts, self._initializer.parts
+        function = self._function.parts if self._function_number is None else self._function_number
+        named = {part.name: part for part in (*stream, *initializer, *self._function.parts)
+                 if isinstance(part, pieces.Piece)}
+        body = pickle.dumps((stream, self._writer.pairs, initializer, function, self.calls))
+        return pieces.Payload(self._code, named, body)
 
 
 def read_outcomes(data: bytes) -> list[Outcome]:
@@ -348,7 +365,7 @@ def read_outcomes(data: bytes) -> list[Outcome]:
 # --- the worker ---
 
 
-def load_definitions(stream: bytes, pairs: int) -> Definitions:
+def load_definitions(stream: pieces.Received, pairs: int) -> Definitions:
     """If one cannot be loaded, only the calls that need it or a later one fail."""
     definitions = Definitions(initialized_definitions)
     unpickler = definitions.unpickler(stream)
@@ -385,7 +402,7 @@ def make_call(definitions: Definitions, sent_function: Function, call: Arguments
     if isinstance(sent_function, int):
         arguments = definitions.loads(call) if isinstance(call, bytes) else call
         return definitions.find_value(sent_function)(*arguments)
-    unpickler = definitions.unpickler(sent_function + call if isinstance(call, bytes) else sent_function)
+    unpickler = definitions.unpickler([*sent_function, call] if isinstance(call, bytes) else sent_function)
     function, keywords = unpickler.load()
     arguments = unpickler.load() if isinstance(call, bytes) else call
     return function(*arguments, **keywords)
@@ -393,11 +410,12 @@ def make_call(definitions: Definitions, sent_function: Function, call: Arguments
 
 def run_calls(source: IO[bytes]) -> Iterator[bytes]:
     """Make each call of a CallWriter's payload, and yield its encoded outcome."""
+    pieces.receive(source)
     stream, pairs, pickled_initializer, function, calls = pickle.load(source)
     initialized = {name: main_globals[name] for name in initialized_names & main_globals.keys()}
     definitions = load_definitions(stream, pairs)
     main_globals.update(initialized)
-    initializer = definitions.loads(pickled_initializer)
+    initializer = definitions.unpickler(pickled_initializer, protects_classes=True).load()
     if initializer is not None:
         initializer()
         initialized_names.update(main_globals)

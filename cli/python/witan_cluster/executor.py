@@ -17,12 +17,13 @@ from contextlib import suppress
 from functools import partial
 from itertools import islice
 from pathlib import Path
-from typing import IO, Any, Callable, Generator, Iterable, Iterator, TypeVar, cast
+from typing import IO, Any, Callable, Generator, Iterable, Iterator, Sequence, TypeVar
 
 import cloudpickle
 
-from . import calls, classes, files, runner
+from . import calls, classes, files, pieces, runner
 from .batch import Batch, JobFuture, Task
+from .bundles import Bundle, Bundles, would_be_saved
 from .client import Client
 from .errors import ApiError
 from .job import Job
@@ -43,7 +44,7 @@ FIND_PYTHON = ('for python; do command -v "$python" >/dev/null && '
 def runtime_files() -> dict[Path, Path]:
     """The sources, by name, of what every job gets. They include cloudpickle, so that a worker needs only Python."""
     sources = {Path("runner.py"): Path(runner.__file__), Path(f"{runner.CALLS_MODULE}.py"): Path(calls.__file__),
-               Path("witan_classes.py"): Path(classes.__file__)}
+               Path("witan_classes.py"): Path(classes.__file__), Path("witan_pieces.py"): Path(pieces.__file__)}
     for path in sorted(Path(cloudpickle.__file__).parent.glob("*.py")):
         sources[Path("cloudpickle", path.name)] = path
     # Cached byte code shortens the start of each job. Python ignores it unless it matches the source.
@@ -145,7 +146,10 @@ class Executor(concurrent.futures.Executor):
                 pack_with_runtime(paths, content)
             content.flush()
             # Unlike an open file, a mapping does not share its position with forked processes.
-            self._archive = cast(IO[bytes], mmap.mmap(content.fileno(), 0, access=mmap.ACCESS_READ))
+            self._archive = mmap.mmap(content.fileno(), 0, access=mmap.ACCESS_READ)
+        self._bundles = Bundles(self._client._transport, self._archive)
+        self._may_bundle = not any(would_be_saved(files.path_list(attributes.get(name) or ()))
+                                   for name in ("download", "download_optional", "checkpoint"))
         executors.add(self)
 
     def _reset_threads(self) -> None:
@@ -164,25 +168,46 @@ class Executor(concurrent.futures.Executor):
         if self._pool:
             self._pool.reset_threads()
 
+    def _send(self, parts: Sequence[Any]) -> str:
+        return files.upload(self._client._transport, pieces.open_parts(parts))
+
     def _upload(self, unless_newer_than: str = "") -> str:
         with self._archive_lock:
             if self._upload_id == unless_newer_than:
-                self._upload_id = files.upload(self._client._transport, self._archive)
+                self._upload_id = self._send([self._archive])
             return self._upload_id
 
-    def _submit_job(self, **fields: Any) -> Job:
+    def _submit_with(self, upload_id: str, stdin: Sequence[bytes], **fields: Any) -> Job:
+        if stdin:
+            fields["stdin_id"] = self._send(stdin)
+        return self._client.submit(self._command, upload_id=upload_id, **fields, **self._attributes)
+
+    def _submit_job(self, stdin: Sequence[bytes] = (), **fields: Any) -> Job:
         upload_id = self._upload()
         try:
-            return self._client.submit(self._command, upload_id=upload_id, **fields, **self._attributes)
+            return self._submit_with(upload_id, stdin, **fields)
         except ApiError:
             # The cluster may have evicted the upload since the last job.
-            return self._client.submit(self._command, upload_id=self._upload(upload_id), **fields, **self._attributes)
+            return self._submit_with(self._upload(upload_id), stdin, **fields)
+
+    def _submit_calls(self, payload: pieces.Payload) -> Job:
+        bundle = Bundle()
+        try:
+            if payload.pieces and self._may_bundle:
+                with self._archive_lock:
+                    bundle = self._bundles.choose(payload)
+            if bundle.upload_id:
+                return self._submit_with(bundle.upload_id, payload.encode(bundle.sizes))
+        except ApiError:  # the cluster has evicted the bundle, or has no room for it
+            with self._archive_lock:
+                self._bundles.forget(bundle)
+        return self._submit_job(payload.encode())
 
     def _run(self, task: Task) -> None:
         future = task.future
         try:
             if task.payload and not future.cancelled():
-                future.job = self._submit_job(stdin=task.payload)
+                future.job = self._submit_calls(task.payload)
                 if future.cancelled():
                     future.job.cancel()
                 else:

@@ -172,8 +172,7 @@ def pack_as_cli(paths: list[str], out: IO[bytes]) -> list[str]:
 
 def upload(transport: Transport, content: IO[bytes]) -> str:
     """Store the content, and return its id. After a failure it is sent from the start."""
-    content.seek(0, os.SEEK_END)  # that of an mmap returns nothing
-    size = content.tell()
+    size = content.seek(0, os.SEEK_END)
 
     def send() -> str:
         response: dict[str, Any] = {}

@@ -12,6 +12,7 @@ from .batch import STDERR_TAIL_BYTES
 from .calls import Outcome, read_outcomes
 from .forwarding import Printer
 from .job import Job
+from .pieces import Holdings, Payload
 from .transport import Interrupted
 
 POLL_MIN_S, POLL_MAX_S = 0.005, 0.5
@@ -26,7 +27,8 @@ class Interpreter:
         self.has_task = False  # if so, only the director can tell when it is safe to run that again
         self._session = connection
         self._marker = b"\xff" + os.urandom(runner.MARKER_SIZE - 1)  # UTF-8 has no such first byte
-        self._session.unsent += self._marker
+        self._session.unsent.append(self._marker)
+        self._holdings = Holdings()
         self._unparsed = bytearray()
         self._outcome = bytearray()
         self._outcomes: list[Outcome] = []
@@ -36,7 +38,7 @@ class Interpreter:
     def is_running(self) -> bool:
         return time.monotonic() < self._end_at
 
-    def start(self, first_call: bytes, is_wanted: Callable[[], bool]) -> bool:
+    def start(self, first_call: Payload, is_wanted: Callable[[], bool]) -> bool:
         """Wait until it is ready or has ended. Returns False if it became unwanted before that."""
         delay_s = POLL_MIN_S
         while not self.status and (status := self.job.status())["succeeded"] is None:
@@ -95,16 +97,19 @@ class Interpreter:
             if status["ended"] or self._should_abandon(status):
                 self._end_at = 0
 
-    def request(self, message: bytes, count: int = 1, is_wanted: Callable[[], bool] = lambda: True) -> list[Outcome]:
+    def request(self, payload: Payload, count: int = 1, is_wanted: Callable[[], bool] = lambda: True) -> list[Outcome]:
         """Return `count` outcomes, or fewer if the interpreter has ended."""
-        self._session.unsent += message
+        self._session.unsent += runner.CALLS, *self._holdings.encode(payload)
+        return self._await_outcomes(count, is_wanted)
+
+    def _await_outcomes(self, count: int, is_wanted: Callable[[], bool]) -> list[Outcome]:
         written_at = time.monotonic()
         while len(self._outcomes) < count and self.is_running():
             # If a child keeps a dead interpreter's output open, only a failed write reveals the death.
             if not self._session.unsent and time.monotonic() > written_at + POLL_MAX_S:
                 if not is_wanted():
                     break
-                self._session.unsent += runner.FILLER
+                self._session.unsent.append(runner.FILLER)
                 written_at = time.monotonic()
             self._exchange()
         self.answered_at = time.monotonic()
@@ -113,7 +118,8 @@ class Interpreter:
 
     def close(self) -> bool:
         """End the job. Returns whether the cluster has lost or requeued it."""
-        self.request(runner.EXIT)
+        self._session.unsent.append(runner.EXIT)
+        self._await_outcomes(1, lambda: True)
         while self.status:
             with suppress(Interrupted, session.Absent):
                 self._session.close()

@@ -6,13 +6,15 @@ import threading
 import time
 from collections import deque
 from contextlib import suppress
+from dataclasses import replace
 from typing import Callable
 
-from . import calls, runner
+from . import calls
 from .batch import Task, check_version
 from .errors import WitanError
 from .interpreter import Interpreter
 from .job import Job
+from .pieces import Payload
 from .session import Session
 from .transport import Transport
 
@@ -25,9 +27,9 @@ SHORTAGE_DELAY_MIN_S, SHORTAGE_DELAY_MAX_S = 2.0, 3600.0
 CANCEL_POLL_S = 0.1
 
 
-def empty_call(writer: calls.CallWriter) -> bytes:
+def empty_call(writer: calls.CallWriter) -> Payload:
     writer.add(())
-    return runner.CALLS + writer.payload()
+    return replace(writer.payload(), function=None)
 
 
 def await_repeat(task: Task, met_shortage: bool) -> bool:
@@ -163,9 +165,10 @@ class Pool:
                     job.cancel()
 
     def _run_task(self, interpreter: Interpreter, task: Task) -> None:
+        assert task.payload
         future, batch = task.future, task.batch
         future.job, interpreter.has_task = interpreter.job, interpreter.is_running()
-        outcomes = [] if future.cancelled() else interpreter.request(runner.CALLS + task.payload, batch.sent_count)
+        outcomes = [] if future.cancelled() else interpreter.request(task.payload, batch.sent_count)
         status = interpreter.status
         if len(outcomes) < batch.sent_count:
             was_lost = interpreter.close()

@@ -16,6 +16,7 @@ from types import ModuleType
 
 DIRECTORY = ".witan-python"
 CALLS_MODULE = "witan_calls"  # calls.py, under a name that hides none of the user's modules
+PIECES_FILE = "pieces"  # in DIRECTORY, if the upload is a bundle
 RESULT_FILE = ".witan-outcomes"
 VERSION = "%s %d.%d" % (sys.implementation.name, *sys.version_info[:2])
 EXIT_WRONG_VERSION = 86
@@ -78,6 +79,11 @@ def log_exception(calls: ModuleType, outcome: bytes) -> None:
             os.write(2, traceback)
 
 
+def read_bundle(calls: ModuleType) -> None:
+    with suppress(FileNotFoundError), open(os.path.join(DIRECTORY, PIECES_FILE), "rb") as source:
+        calls.pieces.receive(source)
+
+
 def main() -> None:
     # Byte code from another version can crash the interpreter.
     if sys.argv[1] != VERSION:
@@ -92,6 +98,7 @@ def main() -> None:
         if sys.argv[2:]:
             serve(calls)
         else:
+            read_bundle(calls)
             # Not buffered, because the next call may end the process.
             with open(RESULT_FILE, "wb", buffering=0) as out:
                 os.register_at_fork(after_in_child=out.close)

@@ -4,6 +4,7 @@ from __future__ import annotations
 import hashlib
 import struct
 import uuid
+from collections import deque
 from typing import Any, Iterator
 
 from .errors import ApiError
@@ -40,7 +41,7 @@ class Session:
         self._timeout_ms = round(1000 * min(max(transport.retry_s, TIMEOUT_MIN_S), TIMEOUT_MAX_S))
         self._public_key, self._secret_key = crypto_box_keypair()
         self.id = uuid.UUID(bytes=hashlib.blake2b(self._public_key, digest_size=16).digest(), version=4)
-        self.unsent = bytearray()  # for the command's input
+        self.unsent: deque[bytes | memoryview] = deque()  # for the command's input; none is empty
         self._credit = FIRST_CREDIT
         self._segment = b""  # must not change once it has been tagged, because each key is for one message
         self._is_repeat = False
@@ -74,13 +75,21 @@ class Session:
         for channel in STDIO, STDERR:
             self._add_record(CREDIT, channel, 4 * DATA_MAX)
 
+    def _take_unsent(self, size_max: int) -> bytes:
+        taken, room = [], size_max
+        while self.unsent and room > 0:
+            first = memoryview(self.unsent.popleft())
+            taken.append(first[:room])
+            if len(first) > room:
+                self.unsent.appendleft(first[room:])
+            room -= len(first)
+        return b"".join(taken)
+
     def exchange(self) -> Iterator[tuple[int, int, bytes]]:
         """Send some input, wait up to 5 s for records, and yield their type, channel and data."""
-        size = min(len(self.unsent), self._credit, DATA_MAX)
-        if size and not self._is_repeat:
-            self._add_record(DATA, data=bytes(self.unsent[:size]))
-            del self.unsent[:size]
-            self._credit -= size
+        if not self._is_repeat and (data := self._take_unsent(min(self._credit, DATA_MAX))):
+            self._add_record(DATA, data=data)
+            self._credit -= len(data)
         # Generation 0 is answered at once. Any answer means that the segment has arrived.
         generation = 0 if self.unsent and self._credit else self._generation
         key = self._derive_key(b"sessions", self._sent_count, 32)
