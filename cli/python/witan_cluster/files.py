@@ -1,7 +1,6 @@
 """Packs and sends uploads, and receives and unpacks results."""
 from __future__ import annotations
 
-import errno
 import hashlib
 import http.client
 import itertools
@@ -14,13 +13,15 @@ import stat
 import subprocess
 import tarfile
 import tempfile
-from contextlib import contextmanager
+from contextlib import closing, contextmanager
 from pathlib import Path, PurePosixPath
 from typing import IO, Any, Callable, Iterable, Iterator, Protocol, TypeVar, Union
 
 from . import credentials
+from .entry_writer import EntryWriter
 from .errors import ApiError, UnavailableError, WitanError
 from .output import NO_WAIT
+from .syncs import sync_directories
 from .transport import Interrupted, Transport, with_query
 
 T = TypeVar("T")
@@ -305,30 +306,6 @@ def explain_interruption(transport: Transport, path: str) -> None:
             raise
 
 
-class ResultsReader(tarfile.TarFile):
-    """Corrects two ways in which tarfile loses entries without an error.
-
-    It takes a missing or damaged header for the archive's end. It also confuses the two sizes in the header of a sparse
-    file with 8 GiB of data.
-    """
-
-    def next(self) -> tarfile.TarInfo | None:
-        entry = super().next()
-        if entry is None:
-            self._check_end()
-        elif entry.sparse and {"size", "GNU.sparse.realsize"} <= entry.pax_headers.keys():
-            stored_size = sum(max(length, 0) for _, length in getattr(entry, "sparse"))
-            entry.size = int(entry.pax_headers["GNU.sparse.realsize"])
-            self.offset = entry.offset_data + stored_size + -stored_size % tarfile.BLOCKSIZE
-        return entry
-
-    def _check_end(self) -> None:
-        assert self.fileobj
-        self.fileobj.seek(self.offset)
-        if self.fileobj.read(tarfile.BLOCKSIZE) != bytes(tarfile.BLOCKSIZE):
-            raise tarfile.ReadError(f"the archive is cut or damaged at byte {self.offset}")
-
-
 @contextmanager
 def reading(owner: str) -> Iterator[None]:
     try:
@@ -351,15 +328,26 @@ def digest(content: IO[bytes]) -> bytes:
     return result.digest()
 
 
-def list_entries(archive: Archive) -> dict[PurePosixPath, tarfile.TarInfo]:
-    """The last entry of each name. The job wrote the archive, so nothing in it is trusted."""
-    entries: dict[PurePosixPath, tarfile.TarInfo] = {}
+def clean_name(name: str) -> str:
+    """Without `.` and needless slashes. It is empty for the top directory. A Path for each entry would be slow."""
+    return "/".join([component for component in name.split("/") if component not in ("", ".")])
+
+
+def name_and_parents(name: str) -> Iterator[str]:
+    while name:
+        yield name
+        name = name.rpartition("/")[0]
+
+
+def list_entries(archive: Archive) -> dict[str, tarfile.TarInfo]:
+    """The last entry of each clean name. The job wrote the archive, so nothing in it is trusted."""
+    entries: dict[str, tarfile.TarInfo] = {}
     for entry in archive:
-        name = PurePosixPath(entry.name)
-        if name.is_absolute() or ".." in name.parts or not (entry.isfile() or entry.isdir() or entry.issym()):
+        is_outside = entry.name.startswith("/") or "/../" in f"/{entry.name}/"
+        if is_outside or not (entry.isfile() or entry.isdir() or entry.issym()):
             raise WitanError(f"the results contain the unsafe entry {entry.name!r}")
         if entry.uname != REPORT_OWNER:
-            entries[name] = entry
+            entries[clean_name(entry.name)] = entry
     return entries
 
 
@@ -391,23 +379,6 @@ def is_unchanged(archive: Archive, entry: tarfile.TarInfo, path: Path) -> bool:
     return entry.isdir() and path.is_dir()
 
 
-def write_entry(archive: Archive, entry: tarfile.TarInfo, path: Path) -> None:
-    """Write under a temporary name and rename, so that an interruption leaves the old or the new version."""
-    temporary = path.with_name(f".witan-{os.urandom(8).hex()}")
-    try:
-        if entry.issym():
-            os.symlink(entry.linkname, temporary)
-        else:
-            with open(os.open(temporary, os.O_WRONLY | os.O_CREAT | os.O_EXCL, entry.mode & 0o777), "wb") as out:
-                shutil.copyfileobj(content_of(archive, entry), out)
-                out.flush()
-                os.fsync(out.fileno())
-            os.utime(temporary, (entry.mtime, entry.mtime))
-        os.replace(temporary, path)
-    finally:
-        temporary.unlink(missing_ok=True)
-
-
 def keep_local_versions(archive: Archive, directory: Path) -> list[tuple[Path, Path]]:
     """Rename each file that a different one would replace. Returns the old and new paths."""
     renamed = []
@@ -416,39 +387,47 @@ def keep_local_versions(archive: Archive, directory: Path) -> list[tuple[Path, P
         path = directory / name
         if entry.isdir() or not (path.is_symlink() or path.is_file()) or is_unchanged(archive, entry, path):
             continue
-        names = (name.with_name(f"{name.name}.local-{number}") for number in itertools.count(1))
+        names = (f"{name}.local-{number}" for number in itertools.count(1))
         kept = next(directory / free for free in names if free not in entries and not os.path.lexists(directory / free))
         os.rename(path, kept)
         renamed.append((path, kept))
     return renamed
 
 
-def check_entries(archive: Archive, directory: Path, overwrite: bool) -> None:
-    entries = list_entries(archive)
+def list_directories(entries: dict[str, tarfile.TarInfo]) -> dict[str, str]:
+    """All that the entries need below the top directory, each with the name of an entry that needs it."""
+    innermost = {name if entry.isdir() else name.rpartition("/")[0]: entry.name for name, entry in entries.items()}
+    return {needed: user for name, user in innermost.items() for needed in name_and_parents(name)}
+
+
+def check_entries(archive: Archive, entries: dict[str, tarfile.TarInfo], directory: Path, overwrite: bool) -> None:
+    existing = {""}
+    for name, user in list_directories(entries).items():
+        if (directory / name).is_symlink() or (name in entries and not entries[name].isdir()):
+            raise WitanError(f"cannot unpack {user!r}: {name!r} is not a directory")
+        if os.path.lexists(directory / name):
+            existing.add(name)
+    if "" in entries and not entries[""].isdir():
+        raise WitanError("the results contain a file without a name")
     for name, entry in entries.items():
-        for parent in list(name.parents)[:-1] + ([name] if entry.isdir() and name.parts else []):
-            if (directory / parent).is_symlink() or (parent in entries and not entries[parent].isdir()):
-                raise WitanError(f"cannot unpack {entry.name!r}: {str(parent)!r} is not a directory")
-        if not name.parts and not entry.isdir():
-            raise WitanError("the results contain a file without a name")
-        if not overwrite and os.path.lexists(directory / name) and not is_unchanged(archive, entry, directory / name):
+        if overwrite or name.rpartition("/")[0] not in existing or not os.path.lexists(f"{directory}/{name}"):
+            continue
+        if not is_unchanged(archive, entry, directory / name):
             raise FileExistsError(f"{directory / name} differs from the result; pass overwrite=True to replace it")
 
 
 def unpack(archive: Archive, directory: Path, overwrite: bool) -> list[Path]:
     """Check every entry before writing any. Returns the paths of the files and links."""
-    check_entries(archive, directory, overwrite)
     entries = list_entries(archive)
-    for name, entry in entries.items():
-        # Checked again, because the file system may ignore case.
-        if any((directory / parent).is_symlink() for parent in list(name.parents)[:-1]):
-            raise WitanError(f"cannot unpack {entry.name!r} through a symbolic link")
-        (directory / (name if entry.isdir() else name.parent)).mkdir(parents=True, exist_ok=True)
-        if not entry.isdir():
-            write_entry(archive, entry, directory / name)
+    check_entries(archive, entries, directory, overwrite)
+    paths = [directory / name for name, entry in entries.items() if not entry.isdir()]
     if entries:
-        sync_directories(directory, entries)
-    return [directory / name for name, entry in entries.items() if not entry.isdir()]
+        with closing(EntryWriter(directory, len(paths))) as writer:
+            for name, entry in entries.items():
+                writer.add(name, entry, content_of(archive, entry) if entry.isfile() else None)
+            writer.flush()
+        sync_directories(directory, list_directories(entries))
+    return paths
 
 
 def move_to_replaced(directory: Path, name: PurePosixPath) -> bool:
@@ -473,15 +452,15 @@ def replace_kept_apart(archive: Archive, directory: Path, is_partial: bool) -> l
     """
     entries = list_entries(archive)
     own = {match[0] for name, entry in entries.items()
-           if KEPT_APART_MARK in entry.pax_headers and (match := KEPT_APART_SUFFIX.match(str(name)))}
+           if KEPT_APART_MARK in entry.pax_headers and (match := KEPT_APART_SUFFIX.match(name))}
     record = directory / KEPT_APART_RECORD
     earlier = os.fsdecode(record.read_bytes()).split("\0") if record.is_file() else []
     moved = []
     for name in earlier:
         match = KEPT_APART_SUFFIX.fullmatch(name)
-        if not match or name in own or PurePosixPath(name) in entries:
+        if not match or name in own or clean_name(name) in entries:
             continue
-        if is_partial or PurePosixPath(match[1]) not in entries:
+        if is_partial or clean_name(match[1]) not in entries:
             own.add(name)
         elif move_to_replaced(directory, PurePosixPath(name)):
             moved.append(name)
@@ -491,20 +470,3 @@ def replace_kept_apart(archive: Archive, directory: Path, is_partial: bool) -> l
         with record.open("xb") as out:
             out.writelines(os.fsencode(name) + b"\0" for name in sorted(own))
     return moved
-
-
-def sync_directories(directory: Path, names: Iterable[PurePosixPath]) -> None:
-    """Make the names that unpack() wrote durable, and those of the directories that it may have created."""
-    root = directory.resolve()
-    for path in {root / parent for name in names for parent in name.parents} | {root, *root.parents}:
-        try:
-            fd = os.open(path, os.O_RDONLY)
-        except PermissionError:  # as on Windows, or for a directory that this user did not create
-            continue
-        try:
-            os.fsync(fd)
-        except OSError as error:
-            if error.errno not in (errno.EINVAL, errno.EROFS):  # it has nothing to sync
-                raise
-        finally:
-            os.close(fd)

@@ -9,7 +9,7 @@ import time
 import warnings
 from contextlib import ExitStack, closing, contextmanager
 from dataclasses import dataclass
-from pathlib import Path, PurePosixPath
+from pathlib import Path
 from typing import Any, Iterable, Iterator
 from urllib.parse import quote
 
@@ -18,6 +18,7 @@ from .array_files import ArrayFiles
 from .array_output import STREAMS, ArrayOutput
 from .errors import ApiError, IncompleteOutputError, JobError, WitanError
 from .merge import MergedArchive
+from .results_reader import ResultsReader
 from .rounds import Rounds
 from .stage import Stage, has_stages
 from .transport import Transport, with_query
@@ -208,7 +209,7 @@ class Job:
     def _results(self, will_confirm: bool = True) -> Iterator[tuple[tarfile.TarFile, list[dict[str, str]], str]]:
         with tempfile.SpooledTemporaryFile(files.PART_SIZE) as content:
             receipt = files.download(self._transport, f"{self._path}/files", content, will_confirm)
-            with files.reading(f"job {self.id}"), files.ResultsReader(fileobj=content) as archive:
+            with files.reading(f"job {self.id}"), ResultsReader(fileobj=content) as archive:
                 yield archive, files.list_losses(archive), receipt
 
     @contextmanager
@@ -294,7 +295,7 @@ class Job:
             is_partial = any(loss["kind"] == "released" or loss.get("is_refused") for loss in losses)
             if overwrite and (is_partial or not self._poll(0)["succeeded"]):
                 cause = "some elements were fetched earlier" if is_partial else "it did not succeed"
-                files.check_entries(archive, Path(to), overwrite)
+                files.check_entries(archive, files.list_entries(archive), Path(to), overwrite)
                 for path, kept in files.keep_local_versions(archive, Path(to)):
                     self._warn({"message": f"{cause}, so the local version of {path} is now {kept}"})
             paths = files.unpack(archive, Path(to), overwrite)
@@ -316,7 +317,7 @@ class Job:
         for loss in losses:
             if not loss["path"] or (loss["kind"] != "unmatched" and Path(loss["path"]) == Path(name)):
                 self._warn(loss, stacklevel=4)
-        entry = files.list_entries(archive).get(PurePosixPath(name))
+        entry = None if name.startswith("/") else files.list_entries(archive).get(files.clean_name(name))
         if not entry or not entry.isfile():
             raise FileNotFoundError(f"job {self.id} saved no file {name!r}")
         self._log_earlier([entry])

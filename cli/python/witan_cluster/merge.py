@@ -16,6 +16,8 @@ from pathlib import Path
 from typing import IO, Iterator
 
 from . import files
+from .files import name_and_parents
+from .results_reader import ResultsReader
 
 ORIGIN_NAME = "witan-archive.json"
 COMPARED_SIZE_MAX = 256 << 10  # as in the API, so that names do not depend on who has merged
@@ -38,12 +40,6 @@ class Name:
 
 def stored_size(entry: tarfile.TarInfo) -> int:
     return sum(length for _, length in getattr(entry, "sparse")) if entry.sparse else entry.size
-
-
-def name_and_parents(name: str) -> Iterator[str]:
-    while name:
-        yield name
-        name = name.rpartition("/")[0]
 
 
 class MergedArchive:
@@ -70,7 +66,7 @@ class MergedArchive:
     def _reader(self, path: Path) -> tarfile.TarFile:
         if not self._open or self._open[0] != path:
             self.close()
-            self._open = path, files.ResultsReader(path)
+            self._open = path, ResultsReader(path)
         return self._open[1]
 
     def extractfile(self, member: tarfile.TarInfo, /) -> IO[bytes] | None:

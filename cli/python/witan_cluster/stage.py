@@ -2,8 +2,8 @@
 
     .witan-fetch-ID/INDEX.ATTEMPT.RECEIPT.HASH.tar
 
-A file gets such a name only once it is synced. The stage may hold the only copies, so it stays until all of them are
-delivered, and a later fetch() continues it.
+An element is confirmed only once its file is synced, and the hash reveals one that a crash has damaged before that.
+The stage may hold the only copies, so it stays until all of them are delivered, and a later fetch() continues it.
 """
 from __future__ import annotations
 
@@ -20,6 +20,8 @@ from pathlib import Path
 
 from . import files
 from .errors import WitanError
+from .results_reader import ResultsReader
+from .syncs import Syncs, sync_directories
 
 PREFIX = ".witan-fetch-"
 FILE_NAME = re.compile(r"(\d+)\.(\d+)\.(\d*)\.([0-9a-f]+)\.tar")
@@ -67,11 +69,13 @@ class Stage:
         self.path = directory / f"{PREFIX}{array_id}"
         self.elements: dict[int, Staged] = {}  # by index
         self._lock_fd: int | None = None
+        self._syncs = Syncs()
         if os.path.lexists(self.path):
             with files.storing(self.path):
                 self._open()
 
     def close(self) -> None:
+        self._syncs.close()
         if self._lock_fd is not None:
             os.close(self._lock_fd)
             self._lock_fd = None
@@ -92,6 +96,9 @@ class Stage:
                 index, staged = int(match[1]), Staged(path, int(match[2]), match[3], match[4])
                 if index not in self.elements or is_better(staged, self.elements[index]):
                     self.elements[index] = staged
+        for staged in self.elements.values():  # the call that wrote it may have been killed before its sync
+            with suppress(FileNotFoundError, PermissionError), staged.path.open("rb") as content:
+                self._syncs.add(content.fileno())
 
     def store(self, index: int, attempt: int, response: http.client.HTTPResponse) -> bool:
         """Keep an element's download. Returns whether that has an archive. It is durable after sync()."""
@@ -105,8 +112,8 @@ class Stage:
         try:
             receipt = files.store_response(response, out, self.path)
             with files.storing(self.path):
-                os.fsync(fd)
-                with files.reading(f"element {index}"), files.ResultsReader(temporary) as archive:
+                self._syncs.add(fd)
+                with files.reading(f"element {index}"), ResultsReader(temporary) as archive:
                     has_archive = any(entry.name != files.REPORT_NAME for entry in archive)
                     if not receipt.isdecimal() or not files.is_confirmable(files.list_losses(archive)):
                         receipt = ""
@@ -123,7 +130,10 @@ class Stage:
 
     def sync(self) -> None:
         with files.storing(self.path):
-            files.sync_directories(self.path, [])
+            self._syncs.flush()
+            sync_directories(self.path)
+        self._syncs.close()
+        self._syncs = Syncs()
 
     def remove(self) -> None:
         if self._lock_fd is not None:  # otherwise a stage there is that of another call
