@@ -98,7 +98,7 @@ LIMITS = {
         "Usable invites": "INVITES_MAX, INVITE_USES_MAX",
         "Users of a login node": "LOGIN_USERS_MAX",
         "Revoked nodes": "REVOKED_NODES_MAX",
-        "HTTPS request body": "HTTP_BODY_MAX",
+        "HTTPS request body": "HTTP_BODY_MAX, HTTP_LARGE_BODY_MAX",
         "HTTPS connections per scheduler": "HTTP_CONNECTIONS_MAX",
         "Items in a page of the API": "API_PAGE_MAX",
         "Schedulers in `--address`": "REMOTE_ADDRESSES_MAX",

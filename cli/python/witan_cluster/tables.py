@@ -33,12 +33,12 @@ def read_file(path: str | os.PathLike[str]) -> str:
 def rows_field(table: Table) -> str:
     if isinstance(table, (str, os.PathLike)):
         return read_file(table)
-    lines = []
+    lines, encoder = [], json.JSONEncoder(ensure_ascii=False, separators=(",", ":"))
     for row in table:
         if not isinstance(row, Mapping):
             raise TypeError(f"each_row takes a path or dictionaries, but a row is a {type(row).__name__}; "
                             'for a DataFrame, use to_dict("records")')
-        lines.append(json.dumps({name: text_of(value) for name, value in row.items()}, ensure_ascii=False))
+        lines.append(encoder.encode({name: text_of(value) for name, value in row.items()}))
     return "\n".join(lines)
 
 

@@ -24,6 +24,8 @@ T = TypeVar("T")
 CONNECT_TIMEOUT_S = 3.0
 # Above a scheduler's 10 s of queueing, and the 15 s between the comments of an idle stream.
 READ_TIMEOUT_S = 20.0
+# Only a table makes a body larger. The scheduler needs time to check and store it.
+LARGE_BODY_SIZE, LARGE_BODY_S_PER_MIB = 2 << 20, 2.0
 SCHEDULERS_HEADER = "Witan-Schedulers"
 # Requests that are sent ahead of their responses. They fit the socket buffers, so sending never waits for reading.
 PIPELINE_WINDOW = 128
@@ -53,6 +55,16 @@ class Connection(http.client.HTTPConnection):
     def is_reusable(self, address: Address) -> bool:
         """An idle connection becomes readable when the server closes it."""
         return self.address == address and self.pid == os.getpid() and bool(self.sock) and not is_readable(self.sock)
+
+    def send_request(self, method: str, path: str, body: bytes | None, headers: Mapping[str, str]) -> None:
+        """A scheduler refuses a large body without reading it. Its response says more than the failed write."""
+        try:
+            self.request(method, path, body, headers)
+        except socket.timeout:
+            raise
+        except OSError:
+            if not body or len(body) <= LARGE_BODY_SIZE or not self.sock:
+                raise
 
     def send_ahead(self, method: str, paths: Sequence[str], headers: Mapping[str, str]) -> None:
         """request() would wait for each response."""
@@ -177,10 +189,13 @@ class Transport(ABC):
         """One try, which raises Interrupted if it is worth another. A body other than bytes is sent as JSON."""
         headers = {**self.credentials, **(headers or {})}
         if body is not None and not isinstance(body, bytes):
-            body, headers = json.dumps(body).encode(), {**headers, "Content-Type": "application/json"}
+            body = json.dumps(body, ensure_ascii=False).encode(errors="backslashreplace")  # as JSON has surrogates
+            headers["Content-Type"] = "application/json"
+        if body and len(body) > LARGE_BODY_SIZE:
+            timeout_s += LARGE_BODY_S_PER_MIB * (len(body) >> 20)
         with self._use_connection(self.address_for(path), timeout_s) as checkout:
             connection = checkout.connection
-            connection.request(method, path, body, headers)
+            connection.send_request(method, path, body, headers)
             with connection.getresponse() as response:
                 self._learn(connection, response)
                 if refusal := self._find_refusal(connection, response):

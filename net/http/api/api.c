@@ -3,6 +3,7 @@
 
 #include "core/base/text.h"
 #include "core/proto/release.h"
+#include "net/http/api/large_body.h"
 #include "net/http/api/routes.h"
 #include "net/http/api/validate.h"
 #include "net/http/builtin/builtin.h"
@@ -53,15 +54,25 @@ static const struct api_route *find_route(struct exchange *x, struct bytes *para
 	return NULL;
 }
 
+static bool parse_body(struct api_call *call)
+{
+	char problem[BODY_PROBLEM_MAX] = "";
+
+	call->body = call->operation->body_type
+			     ? json_object()
+			     : exchange_parse_body(call->x, JSON_ALLOW_NUL, problem);
+	if (!call->body)
+		return api_fail(call, 400, NULL, "%s", problem);
+	return large_body_check_rest(call, call->body);
+}
+
 static bool read_input(struct api_call *call)
 {
 	const struct api_operation *operation = call->operation;
 	struct api_violation violation = {0};
-	json_auto_t *body =
-		operation->body_type ? json_object() : exchange_json_body(call->x, JSON_ALLOW_NUL);
+	json_auto_t *body = call->body;
 
-	if (!body)
-		return false;
+	call->body = NULL;
 	bool valid = api_validate_query(operation->query, call->x, call->input, &violation) &&
 		     api_validate(operation->body, body, &violation);
 
@@ -95,6 +106,16 @@ static bool read_key(struct api_call *call)
 	return true;
 }
 
+static void run_operation(struct api_call *call)
+{
+	if (!read_input(call) || !read_key(call))
+		return;
+	if (call->operation->handler)
+		call->operation->handler(call);
+	else
+		api_forward(call, OK);
+}
+
 static void start_call(struct exchange *x, const struct api_operation *operation,
 		       struct bytes parameter)
 {
@@ -102,12 +123,7 @@ static void start_call(struct exchange *x, const struct api_operation *operation
 
 	if (parameter.len > 0)
 		memcpy(call->name, parameter.data, parameter.len);
-	if (!read_input(call) || !read_key(call))
-		return;
-	if (operation->handler)
-		operation->handler(call);
-	else
-		api_forward(call, OK);
+	large_body_process(call, parse_body, run_operation);
 }
 
 /* Only witan's own CLI names a release in this way. */
@@ -145,6 +161,8 @@ void api_handle(struct exchange *x)
 		exchange_fail(x, 401, "unauthenticated",
 			      "this request needs the header `Authorization: Bearer TOKEN`; `witan "
 			      "token create` makes a token");
+	else if (x->is_body_pending)
+		large_body_admit(x, route->operation);
 	else if (route->operation->builtin)
 		route->operation->builtin(x);
 	else

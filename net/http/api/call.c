@@ -18,6 +18,8 @@ static void call_fini(void *state)
 	if (call->state_fini)
 		call->state_fini(call->state);
 	free(call->state);
+	free(call->offloaded);
+	json_decref(call->body);
 	json_decref(call->input);
 	json_decref(call->result);
 	buffer_fini(&call->arguments);
@@ -94,12 +96,20 @@ static const char *error_code(unsigned status)
 
 bool api_fail(struct api_call *call, unsigned status, const char *field, const char *format, ...)
 {
-	char message[2 * RPC_ERROR_MAX];
+	char message[API_MESSAGE_MAX];
 	va_list arguments;
 
 	va_start(arguments, format);
 	vsnprintf(message, sizeof(message), format, arguments);
 	va_end(arguments);
+	if (call->offloaded) {
+		struct api_offloaded *outcome = call->offloaded;
+
+		outcome->status = status;
+		snprintf(outcome->field, sizeof(outcome->field), "%s", field ? field : "");
+		snprintf(outcome->message, sizeof(outcome->message), "%s", message);
+		return false;
+	}
 	if (!call->streaming) {
 		exchange_fail_field(call->x, status, error_code(status), field, message);
 		return false;

@@ -9,6 +9,8 @@
 struct api_call;
 
 typedef void api_fn(struct api_call *call);
+/* Returns false after api_fail(). */
+typedef bool api_work_fn(struct api_call *call);
 /* `body` is that of a successful RPC, and is borrowed. */
 typedef void api_result_fn(struct api_call *call, struct bytes body);
 /* Returns true if it has dealt with the failure. */
@@ -21,6 +23,7 @@ struct api_event {
 };
 
 #define API_WARNING_HEADER "Witan-Warning"
+#define API_MESSAGE_MAX    (2 * RPC_ERROR_MAX)
 
 struct api_operation {
 	const char *id; /* the OpenAPI operationId */
@@ -38,7 +41,8 @@ struct api_operation {
 	bool repeatable; /* doing it twice is the same as doing it once; implied by GET */
 	bool keyed;      /* submits a job, with the Idempotency-Key among its arguments */
 	const struct api_schema *query, *body;
-	const char *body_type; /* if the body is not JSON */
+	const char *body_type;           /* if the body is not JSON */
+	const char *const *large_fields; /* see large_body.h; NULL-terminated, or NULL */
 
 	/* With none of `response`, `response_type` and `events`, the status is 204. */
 	const struct api_schema *response;
@@ -50,15 +54,27 @@ struct api_operation {
 	const struct api_event *events; /* ends with an entry without a name */
 };
 
+/* Work that runs on another thread, and its outcome. */
+struct api_offloaded {
+	api_work_fn *work;
+	api_fn *done;
+	bool has_succeeded;
+	unsigned status; /* with the following, the arguments of api_fail() */
+	char field[API_FIELD_PATH_MAX];
+	char message[API_MESSAGE_MAX];
+};
+
 struct api_call {
 	struct exchange *x;
 	const struct api_operation *operation;
 	char name[NAME_MAX_LEN + 1]; /* the path parameter */
+	json_t *body;                /* from its parsing until its validation */
 	json_t *input;               /* the body's fields and the query parameters */
 	json_t *result;              /* for a handler that collects one; released with the call */
 	bool streaming;              /* the response has begun */
 	char key[JOB_KEY_MAX + 1];   /* the Idempotency-Key, or a generated one */
 	bool is_key_generated;
+	struct api_offloaded *offloaded; /* NULL unless the other thread has the call */
 
 	/* The current RPC. */
 	struct buffer arguments;

@@ -491,8 +491,8 @@ static bool read_lines(struct request_reader *r, const json_t *input, struct job
 		return !r->file.each_line[0] || api_fail(r->call, 400, "each_line",
 							 "the job file needs a list of lines; give "
 							 "its contents in `each_line`");
-	buffer_init(text, LINES_SIZE_MAX);
-	must_ok(buffer_append(text, value_bytes(input, "each_line"))); /* a body is far smaller */
+	if (!job_table_copy_text(r->call, "each_line", text))
+		return false;
 	if (!lines_prepare(text, &lines, error))
 		return api_fail(r->call, 400, "each_line", "`each_line`: %s", error);
 	job_spec_set_lines(spec, lines);

@@ -6,7 +6,10 @@
 #include "core/base/bytes_ops.h"
 #include "core/base/must.h"
 #include "net/http/api/value.h"
+#include "net/http/base/limits.h"
 #include "net/table/table_file.h"
+
+static_assert(HTTP_LARGE_BODY_MAX == 2 * LINES_SIZE_MAX + HTTP_BODY_MAX, "a table must fit a body");
 
 static const struct api_field list_fields[] = {
 	FIELD("name", STRING, "The column", .required = true, .min = 1, .max = COLUMN_NAME_MAX),
@@ -22,12 +25,27 @@ bool job_table_is_requested(const json_t *input, const struct job_file *file)
 	       file->each_row[0] || file->each.len > 0;
 }
 
-static bool read_rows(struct bytes text, struct input_table *table)
+bool job_table_copy_text(struct api_call *call, const char *field, struct buffer *out)
 {
-	AUTO_BUFFER content = BUFFER_INIT(LINES_SIZE_MAX);
+	buffer_init(out, LINES_SIZE_MAX + 1); /* for lines_prepare() */
+	const struct bytes text = value_bytes(call->input, field);
 
-	buffer_must_append(&content, text); /* a body is far smaller */
-	return table_file_read(&content, table);
+	if (text.len > LINES_SIZE_MAX)
+		return api_fail(call, 413, field,
+				"`%s` is larger than the limit of %u MiB; split it", field,
+				LINES_SIZE_MAX >> 20);
+	buffer_must_append(out, text);
+	return true;
+}
+
+static bool read_rows(struct api_call *call, struct input_table *table)
+{
+	AUTO_BUFFER content = {0};
+
+	if (!job_table_copy_text(call, "each_row", &content))
+		return false;
+	return table_file_read(&content, table) ||
+	       api_fail(call, 400, "each_row", "`each_row`: %s", table->error);
 }
 
 static bool combine(const json_t *list, struct input_table *table)
@@ -69,8 +87,8 @@ bool job_table_read(struct api_call *call, struct job_file *file, struct input_t
 	if (file->each_row[0] && !has_rows)
 		return api_fail(call, 400, "each_row",
 				"the job file needs a table; give its contents in `each_row`");
-	if (has_rows && !read_rows(value_bytes(input, "each_row"), table))
-		return api_fail(call, 400, "each_row", "`each_row`: %s", table->error);
+	if (has_rows && !read_rows(call, table))
+		return false;
 	if (!read_lists(json_object_get(input, "each"), file, table))
 		return api_fail(call, 400, "each", "`each`: %s", table->error);
 	return input_table_attach(table, &file->submit.spec) ||

@@ -4,6 +4,7 @@
 
 #include "net/http/api/job_request.h"
 #include "net/http/api/jobs.h"
+#include "net/http/api/large_body.h"
 #include "net/http/api/operations.h"
 #include "net/http/api/page.h"
 #include "net/http/api/services.h"
@@ -92,15 +93,27 @@ static void send_next(struct api_call *call, struct bytes body)
 	api_rpc(call, RPC_SUBMIT, OK, on_submitted);
 }
 
-static void send_job(struct api_call *call)
+static const char *const table_fields[] = {"each_line", "each_row", "each", NULL};
+
+static bool build_job(struct api_call *call)
 {
 	struct submission *submission = call->state;
 
-	if (!job_request_build(call, call->key, call->is_key_generated, &submission->extras))
-		return;
+	return job_request_build(call, call->key, call->is_key_generated, &submission->extras);
+}
+
+static void send_built_job(struct api_call *call)
+{
+	struct submission *submission = call->state;
+
 	submission->job = call->arguments;
 	buffer_init(&call->arguments, FRAME_MAX);
 	send_next(call, (struct bytes){0});
+}
+
+static void send_job(struct api_call *call)
+{
+	large_body_process(call, build_job, send_built_job);
 }
 
 static void submit_job(struct api_call *call)
@@ -123,17 +136,28 @@ const struct api_operation api_job_submit = {
 	.rpc = RPC_SUBMIT,
 	.keyed = true,
 	.body = &job_request_schema,
+	.large_fields = table_fields,
 	.response = &created_schema,
 	.creates = true,
 };
 
-static void plan_job(struct api_call *call)
+static bool build_planned_job(struct api_call *call)
 {
 	struct job_extras extras = {0};
+	const bool is_valid = job_request_build(call, "", false, &extras);
 
-	if (job_request_build(call, "", false, &extras))
-		jobs_explain_placement(call, OK);
 	job_extras_fini(&extras);
+	return is_valid;
+}
+
+static void explain_planned_job(struct api_call *call)
+{
+	jobs_explain_placement(call, OK);
+}
+
+static void plan_job(struct api_call *call)
+{
+	large_body_process(call, build_planned_job, explain_planned_job);
 }
 
 const struct api_operation api_job_plan = {
@@ -144,6 +168,7 @@ const struct api_operation api_job_plan = {
 	.repeatable = true,
 	.query = &page_cursor_schema,
 	.body = &job_request_schema,
+	.large_fields = table_fields,
 	.response = &placement_schema,
 };
 

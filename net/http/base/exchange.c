@@ -45,16 +45,16 @@ static bool json_within_limits(struct bytes text)
 	return true;
 }
 
-json_t *exchange_json_body(struct exchange *x, size_t flags)
+json_t *exchange_parse_body(const struct exchange *x, size_t flags, char problem[BODY_PROBLEM_MAX])
 {
 	struct bytes text = x->body.len > 0 ? x->body : BYTES("{}");
 	json_error_t error;
 
 	(void)bytes_strip_prefix(&text, BYTES("\xef\xbb\xbf")); /* RFC 8259 allows ignoring a BOM */
 	if (!json_within_limits(text)) {
-		exchange_fail(x, 400, "invalid_request",
-			      "the body is nested deeper than %u levels or has more than %u values",
-			      HTTP_JSON_DEPTH_MAX, HTTP_JSON_VALUES_MAX);
+		snprintf(problem, BODY_PROBLEM_MAX,
+			 "the body is nested deeper than %u levels or has more than %u values",
+			 HTTP_JSON_DEPTH_MAX, HTTP_JSON_VALUES_MAX);
 		return NULL;
 	}
 	json_t *value = json_loadb((const char *)text.data, text.len,
@@ -64,12 +64,29 @@ json_t *exchange_json_body(struct exchange *x, size_t flags)
 	if (json_is_null(value))
 		return json_object();
 	if (value)
-		exchange_fail(x, 400, "invalid_request", "the body must be a JSON object");
+		snprintf(problem, BODY_PROBLEM_MAX, "the body must be a JSON object");
 	else
-		exchange_fail(x, 400, "invalid_request", "invalid JSON at line %d, column %d: %s",
-			      error.line, error.column, error.text);
+		snprintf(problem, BODY_PROBLEM_MAX, "invalid JSON at line %d, column %d: %s",
+			 error.line, error.column, error.text);
 	json_decref(value);
 	return NULL;
+}
+
+json_t *exchange_json_body(struct exchange *x, size_t flags)
+{
+	char problem[BODY_PROBLEM_MAX];
+	json_t *body = exchange_parse_body(x, flags, problem);
+
+	if (!body)
+		exchange_fail(x, 400, "invalid_request", "%s", problem);
+	return body;
+}
+
+void exchange_receive_body(struct exchange *x)
+{
+	must(x->is_body_pending);
+	exchange_fini(x);
+	x->ops->receive_body(x);
 }
 
 void *exchange_state_new(struct exchange *x, size_t size, void (*fini)(void *state))

@@ -1,8 +1,8 @@
 /* One HTTP request and its response, as a route handler sees them.
  *
- * A handler runs once the whole request has arrived. It does no I/O: it responds, or it starts an
- * operation and continues in the callback. Callbacks run on the event loop, never from inside the
- * call that registers them. Except for `on_end`, none runs after the response is complete or the client has left, so the
+ * A handler runs once the whole request has arrived, and for a large body also before that. It does no
+ * I/O: it responds, or it starts an operation and continues in the callback. Callbacks run on the event
+ * loop, never from inside the call that registers them. Except for `on_end`, none runs after the response is complete or the client has left, so the
  * state's `fini` is the only cleanup that a handler needs. The exchange is never freed while its
  * handler or one of its callbacks is running.
  *
@@ -12,6 +12,8 @@
 #include <jansson.h>
 
 #include "core/proto/rpc.h"
+
+#define BODY_PROBLEM_MAX (JSON_ERROR_TEXT_LENGTH + 64u)
 
 struct exchange;
 
@@ -32,6 +34,7 @@ struct exchange_ops {
 	enum err (*read_zone)(const char *name, struct buffer *out);
 	void (*after)(struct exchange *x, uint32_t delay_ms, exchange_fn *done);
 	bool (*offload)(struct exchange *x, void (*work)(void *state), exchange_fn *done);
+	void (*receive_body)(struct exchange *x);
 	void (*add_header)(struct exchange *x, const char *name, const char *value);
 	void (*respond)(struct exchange *x, unsigned status, const char *type, struct bytes body);
 	bool (*stream_begin)(struct exchange *x, const char *type);
@@ -48,6 +51,8 @@ struct exchange {
 	const struct http_field *query, *headers;
 	uint32_t query_count, header_count;
 	struct bytes body;
+	/* It exceeds HTTP_BODY_MAX, and is unread. Respond, or call exchange_receive_body(). */
+	bool is_body_pending;
 	/* From the Authorization header or the session cookie; empty if there is none. It is
 	 * unverified until an RPC succeeds. */
 	struct bytes token;
@@ -68,9 +73,14 @@ struct exchange {
 /* The first value with this name, or NULL. Header names are case-insensitive. */
 const char *exchange_header(const struct exchange *x, const char *name);
 /* Parse the body as a JSON object of bounded depth and size; an empty body or `null` counts as {}.
- * The caller owns the result. On bad input, responds with an error and returns NULL. `flags` are
+ * The caller owns the result. On bad input, returns NULL with a message in `problem`. `flags` are
  * further Jansson decoding flags. */
+json_t *exchange_parse_body(const struct exchange *x, size_t flags, char problem[BODY_PROBLEM_MAX]);
+/* The same, but responds with the error. */
 json_t *exchange_json_body(struct exchange *x, size_t flags);
+/* Free the state, read the pending body, and run the handler again. Responds with an error instead
+ * if another request has a large body. */
+void exchange_receive_body(struct exchange *x);
 
 /* Allocate `x->state`, zeroed, once. When the exchange ends, `fini` (if not NULL) is called and the
  * state is freed. */

@@ -16,6 +16,10 @@
 #define HTTP_CONNECTION_MEMORY (32u << 10)
 /* Fits a job of JOB_SIZE_MAX as JSON. */
 #define HTTP_BODY_MAX (2u << 20)
+#define ERROR_BODY_TOO_LARGE                                                                       \
+	"the body is larger than 2 MiB; /v1/uploads takes larger content in parts"
+/* With a table of LINES_SIZE_MAX, whose quotes, tabs and line breaks each take two bytes in JSON. */
+#define HTTP_LARGE_BODY_MAX (130u << 20)
 
 /* Open connections, at about 50 KiB each. A new one replaces the longest inactive. */
 #define HTTP_CONNECTIONS_MAX 2048u
@@ -31,7 +35,7 @@
  * block submits, logins and errors. */
 #define HTTP_SMALL_BODY 4096u
 
-/* For the TLS handshake and the headers, and then again for the body. */
+/* For the TLS handshake and the headers, and then again for each HTTP_BODY_MAX of the body. */
 #define HTTP_RECEIVE_TIMEOUT_MS 10000u
 /* Between requests. Longer than a load balancer's usual 60 s, so that the balancer closes first. */
 #define HTTP_IDLE_TIMEOUT_MS 75000u

@@ -7,12 +7,10 @@
 #include "net/http/base/credentials.h"
 #include "net/http/server/request.h"
 
-static_assert(HTTP_BODY_MAX >> 20 == 2 && HTTP_URL_MAX >> 10 == 8 && HTTP_HEADERS_MAX >> 10 == 16 &&
+static_assert(HTTP_BODY_MAX >> 20 == 2 && HTTP_LARGE_BODY_MAX >> 20 == 130 &&
+		      HTTP_URL_MAX >> 10 == 8 && HTTP_HEADERS_MAX >> 10 == 16 &&
 		      HTTP_FIELDS_MAX == 100,
 	      "the messages in this file state these limits");
-
-static const char body_too_large[] =
-	"the body is larger than 2 MiB; /v1/uploads takes larger content in parts";
 
 void *receive_url(void *unused, const char *url, struct MHD_Connection *mhd)
 {
@@ -97,10 +95,25 @@ static bool accept_headers(struct request *r)
 			r, 400, "invalid_request",
 			"invalid header name, or ambiguous Content-Length or Transfer-Encoding");
 	const char *length = exchange_header(&r->exchange, "Content-Length");
+	const uint64_t size = length ? strtoull(length, NULL, 10) : 0;
 
-	if (length && strtoull(length, NULL, 10) > HTTP_BODY_MAX)
-		return refuse(r, 413, "too_large", body_too_large);
+	if (size > HTTP_LARGE_BODY_MAX)
+		return refuse(r, 413, "too_large",
+			      "the body is larger than 130 MiB; a job's table may have 64 MiB, and "
+			      "/v1/uploads takes other content in parts");
+	r->exchange.is_body_pending = size > HTTP_BODY_MAX;
 	connection_enter(r->connection, CONNECTION_RECEIVING);
+	return true;
+}
+
+static bool accept_large_body(struct request *r, struct bytes data)
+{
+	const size_t len = r->body.len;
+
+	if (buffer_append(&r->body, data) != OK)
+		return false; /* libmicrohttpd passes no more than Content-Length */
+	if (len == 0 || r->body.len / HTTP_BODY_MAX > len / HTTP_BODY_MAX)
+		connection_enter(r->connection, CONNECTION_RECEIVING);
 	return true;
 }
 
@@ -108,12 +121,14 @@ static bool accept_body(struct request *r, struct bytes data)
 {
 	size_t capacity = r->body.capacity;
 
+	if (r->server->large_request == r)
+		return accept_large_body(r, data);
 	if (r->body.len + data.len > HTTP_SMALL_BODY &&
 	    r->server->upload_bytes > HTTP_UPLOAD_BUDGET)
 		return refuse(r, 429, "rate_limited",
 			      "too many large requests are in progress; try again");
 	if (buffer_append(&r->body, data) != OK)
-		return refuse(r, 413, "too_large", body_too_large);
+		return refuse(r, 413, "too_large", ERROR_BODY_TOO_LARGE);
 	r->server->upload_bytes += r->body.capacity - capacity;
 	return true;
 }
@@ -145,9 +160,14 @@ enum MHD_Result receive_request(void *server, struct MHD_Connection *mhd, const 
 	if (!r) {
 		*request = r = request_open(server, c);
 		r->is_http_1_0 = strcmp(version, MHD_HTTP_VERSION_1_0) == 0;
-		return accept_headers(r) ? MHD_YES : MHD_NO;
+		if (!accept_headers(r))
+			return MHD_NO;
+		if (!r->exchange.is_body_pending)
+			return MHD_YES;
 	}
-	if (part.len > 0)
+	const bool is_just_admitted = r->server->large_request == r && r->body.len == 0;
+
+	if (part.len > 0 || is_just_admitted)
 		return accept_body(r, part) ? MHD_YES : MHD_NO;
 	if (c->state == CONNECTION_RECEIVING)
 		run_handler(r, method, path);

@@ -64,7 +64,10 @@ static void release(struct request *r)
 		MHD_destroy_response(r->response);
 	set_response_bytes(r, 0);
 	r->server->streams -= r->is_stream;
-	r->server->upload_bytes -= r->body.capacity;
+	if (r->server->large_request == r)
+		r->server->large_request = NULL;
+	else
+		r->server->upload_bytes -= r->body.capacity;
 	buffer_fini(&r->body);
 	buffer_fini(&r->extra_headers);
 	buffer_fini(&r->output);
@@ -153,6 +156,21 @@ static bool offload(struct exchange *x, void (*work)(void *state), exchange_fn *
 	r->work_done = done;
 	uv_queue_work(r->server->loop, &r->work, on_work, on_work_done);
 	return true;
+}
+
+static void receive_body(struct exchange *x)
+{
+	struct request *r = request_of(x);
+
+	if (r->server->large_request) {
+		exchange_fail(x, 429, "rate_limited",
+			      "another request with a large table is in progress; try again");
+		return;
+	}
+	r->server->large_request = r;
+	x->is_body_pending = false;
+	buffer_init(&r->body, HTTP_LARGE_BODY_MAX);
+	connection_resume(r->connection);
 }
 
 static enum err read_zone(const char *name, struct buffer *out)
@@ -359,6 +377,7 @@ static const struct exchange_ops ops = {
 	.read_zone = read_zone,
 	.after = after,
 	.offload = offload,
+	.receive_body = receive_body,
 	.add_header = add_header,
 	.respond = respond,
 	.stream_begin = stream_begin,

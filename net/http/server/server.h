@@ -21,6 +21,7 @@ struct server {
 	/* Usage, to compare with net/http/base/limits.h. */
 	size_t upload_bytes, response_bytes;
 	uint32_t streams, offloads;
+	struct request *large_request; /* the one whose body may exceed HTTP_BODY_MAX, or NULL */
 };
 
 /* Serve HTTPS_LISTENER_FD. `s` must be zeroed. Returns false if libmicrohttpd cannot start. */
