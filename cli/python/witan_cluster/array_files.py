@@ -91,7 +91,7 @@ class ArrayFiles:
                  for index in self._unconfirmed if (receipt := self._stage.elements[index].receipt)]
         if paths:
             self._stage.sync()
-            self._transport.retry(lambda: list(self._transport.pipeline("POST", paths, lambda *_: None)))
+            self._transport.call_all("POST", paths)
         self._unconfirmed.clear()
 
     def _is_damaged(self, element: Element) -> bool:

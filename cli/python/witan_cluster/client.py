@@ -9,13 +9,13 @@ import uuid
 import warnings
 from typing import Any, Iterable, Iterator, Mapping, Sequence
 
-from . import files, tables
+from . import files, job_sets, tables
 from .errors import IncompleteOutputError, JobError
 from .https import HttpsTransport
 from .job import Job, Result, describe_failure
 from .local import LocalTransport
 from .login import find_login
-from .transport import with_query
+from .transport import PAGE_MAX, with_query
 
 
 def parse_size(size: int | str) -> int:
@@ -31,6 +31,13 @@ def job_id(value: object) -> str:
     if not isinstance(value, Job):
         raise TypeError(f"a job attribute cannot be a {type(value).__name__}")
     return value.id
+
+
+def refuse_here(attributes: Mapping[str, Any]) -> None:
+    """Its proof of the directory and its choice of variables are made by the CLI's process, and the API has neither."""
+    if "here" in attributes:
+        raise TypeError("only the CLI has --here. On shared files, pass directory=os.getcwd() and the variables that "
+                        "you need in env, or run `witan submit --here` and pass the id that it prints to client.job()")
 
 
 def has_always(attributes: Mapping[str, Any]) -> bool:
@@ -80,6 +87,7 @@ class Client:
         Other keywords are fields of the API's job request, such as `name`, `env`, `retries`, `array` and `after_ok`.
         A Job may stand for its id.
         """
+        refuse_here(fields)
         if command is not None:
             fields["command"] = ["sh", "-c", command] if isinstance(command, str) else files.path_list(command)
         if each_row is not None:
@@ -150,7 +158,29 @@ class Client:
 
     def jobs(self, **filters: Any) -> Iterator[dict[str, Any]]:
         """The jobs that match filters such as `state`, `name` and `array`."""
-        return self._transport.items("/v1/jobs", **filters)
+        return self._transport.items("/v1/jobs", **{"limit": PAGE_MAX, **filters})
+
+    def _list_jobs(self, jobs: Iterable[Job | str]) -> list[Job]:
+        if isinstance(jobs, str):
+            raise TypeError("this takes a list of jobs or ids; for one id, use client.job(id)")
+        return [self.job(job if isinstance(job, str) else job_id(job)) for job in jobs]
+
+    def status(self, jobs: Iterable[Job | str]) -> list[dict[str, Any]]:
+        """Job.status() for each of these jobs or ids, without a round trip for each."""
+        return job_sets.get_all(self._transport, [job._path for job in self._list_jobs(jobs)])
+
+    def wait(self, jobs: Iterable[Job | str], timeout: float | None = None, *,
+             check: bool = False) -> list[dict[str, Any]]:
+        """Job.wait() likewise. `timeout` is for all of them, and an error is raised only after the whole wait."""
+        listed = self._list_jobs(jobs)
+        statuses = job_sets.wait(self._transport, listed, timeout)
+        for job, status in zip(listed, statuses):
+            job._check_outcome(status, check)
+        return statuses
+
+    def cancel(self, jobs: Iterable[Job | str]) -> None:
+        """Job.cancel() likewise. If some are refused, it cancels the others and then raises ApiError."""
+        job_sets.cancel(self._transport, self._list_jobs(jobs))
 
     def members(self, **filters: Any) -> list[dict[str, Any]]:
         """The nodes that match the filters `view`, `constraints`, `state` and `role`."""

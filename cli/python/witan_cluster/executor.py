@@ -31,8 +31,8 @@ from .job import Job
 T = TypeVar("T")
 # Each job in progress has a thread and a connection, of which a scheduler accepts 2,048.
 DEFAULT_WORKERS_MAX = 256
-REFUSED_KEYWORDS = {"array", "each_line", "each_row", "each", "key", "stdin", "directory", "steps", "file",
-                    "always", "mp_context", "max_tasks_per_child"}
+REFUSED_KEYWORDS = {"array", "each_line", "each_row", "each", "key", "stdin", "directory", "here", "steps",
+                    "file", "always", "mp_context", "max_tasks_per_child"}
 REFUSED_WITH_REUSE = {"retries", "checkpoint", "preemptible", "nodes", "tasks_per_node", "stdout_file", "overlay"}
 CACHE_NAME = f"__pycache__/{{}}.{sys.implementation.cache_tag}.pyc"
 # Runs the first of its arguments that exists.

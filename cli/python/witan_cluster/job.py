@@ -40,6 +40,15 @@ def describe_failure(status: dict[str, Any]) -> str:
     return f"job {status['id']} did not succeed: {cause}"
 
 
+def is_settled(status: dict[str, Any]) -> bool:
+    """Whether a wait is over."""
+    return bool(status["ended"] and not status["replicating"])
+
+
+def deadline_after(timeout: float | None) -> float:
+    return time.monotonic() + (float("inf") if timeout is None else timeout)
+
+
 def printable(loss: dict[str, str]) -> str:
     return "".join(character if character.isprintable() else "?" for character in loss["message"])
 
@@ -84,8 +93,33 @@ class Job:
         """All that is known about the job, such as `state`, `succeeded`, `exit_code` and `worker`."""
         return dict(self._transport.get(self._path))
 
+    def _poll_path(self, timeout_s: float) -> str:
+        return with_query(f"{self._path}/wait", {"timeout_ms": round(timeout_s * 1000)})
+
     def _poll(self, timeout_s: float) -> dict[str, Any]:
-        return dict(self._transport.get(f"{self._path}/wait", timeout_ms=round(timeout_s * 1000)))
+        return dict(self._transport.get(self._poll_path(timeout_s)))
+
+    def _await(self, deadline: float) -> dict[str, Any]:
+        """Returns the status once it is settled, or at the deadline."""
+        while True:
+            status = self._poll(max(0.0, min(POLL_S, deadline - time.monotonic())))
+            if is_settled(status) or time.monotonic() >= deadline:
+                return status
+
+    def _check_outcome(self, status: dict[str, Any], check: bool) -> None:
+        """Raises or warns as wait() does for its last status."""
+        replicating = status["replicating"]
+        if not status["ended"]:
+            raise TimeoutError(f"job {self.id} is still {status['state']}")
+        if check and not status["succeeded"]:
+            raise JobError(describe_failure(status), status)
+        if check and status.get("replication_failed"):
+            raise JobError(f"job {self.id}: its results are not replicated; status() says why", status)
+        if check and replicating:
+            raise TimeoutError(f"job {self.id} has succeeded, but its results are still being replicated")
+        # A job that failed may have saved nothing to copy.
+        if replicating or (status["succeeded"] and status.get("replication_failed")):
+            warnings.warn(f"job {self.id}: its results are not replicated; status() says why", stacklevel=3)
 
     def wait(self, timeout: float | None = None, *, check: bool = False) -> dict[str, Any]:
         """Return the job's state once it has ended. Raises TimeoutError, and with `check`, JobError.
@@ -93,25 +127,9 @@ class Job:
         Within `timeout`, it also waits until the copy for `replicate` is made. With `check`, a missing copy
         raises too; otherwise it is a warning.
         """
-        deadline = time.monotonic() + (float("inf") if timeout is None else timeout)
-        while True:
-            poll_s = max(0.0, min(POLL_S, deadline - time.monotonic()))
-            status = self._poll(poll_s)
-            replicating = status["replicating"]
-            is_late = time.monotonic() >= deadline
-            if status["ended"] and (is_late or not replicating):
-                if check and not status["succeeded"]:
-                    raise JobError(describe_failure(status), status)
-                if check and status.get("replication_failed"):
-                    raise JobError(f"job {self.id}: its results are not replicated; status() says why", status)
-                if check and replicating:
-                    raise TimeoutError(f"job {self.id} has succeeded, but its results are still being replicated")
-                # A job that failed may have saved nothing to copy.
-                if replicating or (status["succeeded"] and status.get("replication_failed")):
-                    warnings.warn(f"job {self.id}: its results are not replicated; status() says why", stacklevel=2)
-                return status
-            if is_late:
-                raise TimeoutError(f"job {self.id} is still {status['state']}")
+        status = self._await(deadline_after(timeout))
+        self._check_outcome(status, check)
+        return status
 
     def _has_last_attempts(self, status: dict[str, Any], followed: output.Output) -> bool:
         """A job that starts over replaces steps that have been read."""

@@ -12,10 +12,10 @@ from dataclasses import dataclass
 from typing import Any, Iterator
 
 from .errors import ApiError, WitanError
-from .transport import Interrupted, Transport, with_query
+from .transport import PAGE_MAX, Interrupted, Transport, with_query
 
 ENDED_STATES = ("failed", "aborted", "executed", "done", "cancelled")
-PAGE_MIN, PAGE_MAX = 100, 1000
+PAGE_MIN = 100
 BATCH_MAX = 256
 PAUSE_MIN_S, PAUSE_MAX_S = 0.05, 0.4
 ANNOUNCEMENT_INTERVAL_S = 2.0  # during a long round

@@ -29,6 +29,7 @@ LARGE_BODY_SIZE, LARGE_BODY_S_PER_MIB = 2 << 20, 2.0
 SCHEDULERS_HEADER = "Witan-Schedulers"
 # Requests that are sent ahead of their responses. They fit the socket buffers, so sending never waits for reading.
 PIPELINE_WINDOW = 128
+PAGE_MAX = 1000  # of a listing, and of the jobs in one request
 RETRYABLE_STATUSES = (429, 502, 503, 504)
 
 
@@ -95,6 +96,12 @@ def api_error(response: http.client.HTTPResponse) -> ApiError:
         return ApiError(error["message"], response.status, error["code"])
     except (ValueError, LookupError, TypeError):
         return ApiError(f"HTTP status {response.status} {response.reason}", response.status)
+
+
+def read_content(response: http.client.HTTPResponse) -> Any:
+    """The decoded JSON, or else the bytes."""
+    data = response.read()
+    return json.loads(data) if data and response.headers.get_content_type() == "application/json" else data
 
 
 def with_query(path: str, parameters: Mapping[str, Any]) -> str:
@@ -247,16 +254,35 @@ class Transport(ABC):
 
     def try_call(self, method: str, path: str, body: Any = None, headers: Mapping[str, str] | None = None,
                  timeout_s: float = READ_TIMEOUT_S) -> Any:
-        """The decoded JSON of the response, or else its bytes."""
         with self.open(method, path, body, headers, timeout_s) as response:
-            data = response.read()
+            content = read_content(response)
             if warning := response.headers["Witan-Warning"]:
                 warnings.warn(f"{method} {path}: {warning}", stacklevel=5)  # the caller of Client.request()
-            return json.loads(data) if data and response.headers.get_content_type() == "application/json" else data
+            return content
 
     def call(self, method: str, path: str, body: Any = None, headers: Mapping[str, str] | None = None,
              repeatable: bool = True) -> Any:
         return self.retry(partial(self.try_call, method, path, body, headers), repeatable)
+
+    def call_all(self, method: str, paths: Sequence[str]) -> list[Any]:
+        """The content or ApiError of each of these repeatable requests. After a failure, the rest are sent again."""
+        outcomes: list[Any] = []
+
+        def read(_: int, response: http.client.HTTPResponse) -> Any:
+            return read_content(response)
+
+        def call_rest() -> None:
+            count = len(outcomes)
+            try:
+                for outcome in self.pipeline(method, paths[count:], read):
+                    outcomes.append(outcome)
+            except Interrupted:
+                if len(outcomes) == count:  # after progress, retry_s starts again
+                    raise
+
+        while len(outcomes) < len(paths):
+            self.retry(call_rest)
+        return outcomes
 
     def get(self, path: str, **parameters: Any) -> Any:
         return self.call("GET", with_query(path, parameters))

@@ -145,6 +145,11 @@ static unsigned http_status(const struct rpc_response *response)
 	return response->code == EXIT_USAGE && response->kind != RPC_ERROR_CONFLICT ? 400 : 409;
 }
 
+const char *api_error_code(const struct rpc_response *response)
+{
+	return error_code(http_status(response));
+}
+
 bool api_fail_rpc(struct api_call *call, const struct rpc_response *response)
 {
 	struct bytes message = response->error.len ? response->error : BYTES("the request failed");

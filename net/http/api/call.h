@@ -112,6 +112,8 @@ void api_rpc(struct api_call *call, enum rpc_method method, enum err encoded, ap
 /* Send the operation's RPC, and pass the result to its `respond`. Releases the input. */
 void api_forward(struct api_call *call, enum err encoded);
 bool api_is_transient(const struct rpc_response *response);
+/* The `code` with which api_fail_rpc() would respond. */
+const char *api_error_code(const struct rpc_response *response);
 
 /* Respond with the operation's schema. Takes the reference to `source`; see api_render(). */
 void api_respond(struct api_call *call, json_t *source);
