@@ -42,16 +42,20 @@ char *slurm_printf(const char *format, ...)
 
 char *slurm_copy(struct bytes text)
 {
-	char *copy = slurm_allocate(text.len + 1, 1);
+	char *copy = keep(malloc(text.len + 1));
 
 	if (text.len > 0)
 		memcpy(copy, text.data, text.len);
+	copy[text.len] = '\0';
 	return copy;
 }
 
 const char *slurm_decimal(uint64_t number)
 {
-	return slurm_printf("%" PRIu64, number);
+	char digits[sizeof("18446744073709551615")];
+	const int len = snprintf(digits, sizeof(digits), "%" PRIu64, number);
+
+	return slurm_copy(bytes_of(digits, (size_t)len));
 }
 
 size_t slurm_strings_mark(void)

@@ -171,6 +171,19 @@ void slurm_format_delimit(struct slurm_format *format, const char *delimiter, bo
 	}
 }
 
+/* Without printf(), which is slow for the million cells of a long listing. */
+static void print_aligned(const char *text, int width)
+{
+	const size_t len = strlen(text);
+
+	if (width < 0)
+		fputs_unlocked(text, stdout);
+	for (size_t filled = len; filled < (size_t)abs(width); filled++)
+		putchar_unlocked(' ');
+	if (width >= 0)
+		fputs_unlocked(text, stdout);
+}
+
 void slurm_format_print(const struct slurm_format *format, const char *const *cells)
 {
 	fputs(format->prefix ? format->prefix : "", stdout);
@@ -178,7 +191,7 @@ void slurm_format_print(const struct slurm_format *format, const char *const *ce
 		const struct slurm_column *column = &format->columns[i];
 		const char *title =
 			column->field->title ? column->field->title : column->field->name;
-		char *text = slurm_printf("%s", cells ? cells[i] : title);
+		char *text = slurm_copy(bytes_str(cells ? cells[i] : title));
 		const size_t width = (size_t)abs(column->width);
 		const bool is_whole = cells && column->field->may_overflow && column->width > 0;
 
@@ -188,7 +201,8 @@ void slurm_format_print(const struct slurm_format *format, const char *const *ce
 				text[width - 1] = '+';
 		}
 		text_sanitize(text, false);
-		printf("%*s%s", column->width, text, column->suffix);
+		print_aligned(text, column->width);
+		fputs_unlocked(column->suffix, stdout);
 	}
 	putchar('\n');
 }
