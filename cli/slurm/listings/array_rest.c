@@ -14,23 +14,23 @@
 
 void array_rest_init(struct array_rest *rest, const struct listed_row *array)
 {
-	const struct job_row row = array->row;
+	const struct slurm_row row = array->row;
 
 	*rest = (struct array_rest){
-		.job = job_row_read(row, NULL),
-		.range = {.first = (uint32_t)job_row_number(row, JOB_COLUMN_ARRAY_FIRST),
-			  .last = (uint32_t)job_row_number(row, JOB_COLUMN_ARRAY_LAST),
-			  .step = (uint32_t)job_row_number(row, JOB_COLUMN_ARRAY_STEP),
-			  .max_parallel = (uint32_t)job_row_number(row, JOB_COLUMN_MAX_PARALLEL)},
-		.next_index = (uint32_t)job_row_number(row, JOB_COLUMN_ARRAY_NEXT),
-		.is_cancelled = job_row_number(row, JOB_COLUMN_REST_CANCELLED),
+		.job = slurm_row_read(row, NULL),
+		.range = {.first = (uint32_t)slurm_row_number(row, JOB_COLUMN_ARRAY_FIRST),
+			  .last = (uint32_t)slurm_row_number(row, JOB_COLUMN_ARRAY_LAST),
+			  .step = (uint32_t)slurm_row_number(row, JOB_COLUMN_ARRAY_STEP),
+			  .max_parallel = (uint32_t)slurm_row_number(row, JOB_COLUMN_MAX_PARALLEL)},
+		.next_index = (uint32_t)slurm_row_number(row, JOB_COLUMN_ARRAY_NEXT),
+		.is_cancelled = slurm_row_number(row, JOB_COLUMN_REST_CANCELLED),
 		.may_be_cancelled = array->is_from_previous_release &&
-				    job_row_number(row, JOB_COLUMN_ARRAY_CANCELLED) > 0};
+				    slurm_row_number(row, JOB_COLUMN_ARRAY_CANCELLED) > 0};
 	if (array->indexes.len > 0)
 		(void)job_array_parse_list(array->indexes, &rest->range_storage, &rest->range);
 	rest->is_throttled =
 		rest->range.max_parallel > 0 &&
-		job_row_number(row, JOB_COLUMN_ARRAY_RUNNING) >= rest->range.max_parallel;
+		slurm_row_number(row, JOB_COLUMN_ARRAY_RUNNING) >= rest->range.max_parallel;
 }
 
 void array_rest_fini(struct array_rest *rest)
@@ -44,7 +44,7 @@ bool array_rest_takes_row(struct array_rest *rest, const struct listed_row *row)
 {
 	if (row->array_number == 0 || row->array_number != rest->job.number)
 		return false;
-	const uint32_t index = (uint32_t)job_row_number(row->row, JOB_COLUMN_ARRAY_INDEX);
+	const uint32_t index = (uint32_t)slurm_row_number(row->row, JOB_COLUMN_ARRAY_INDEX);
 
 	/* An id may name an element again. */
 	if (index < rest->following_index && !row->is_from_previous_release)
@@ -79,8 +79,8 @@ static bool is_element_unmet(uint32_t array_number, uint32_t index)
 	AUTO_LISTED_JOBS detail = {0};
 
 	return slurm_read_table(RPC_JOB, ARGUMENTS(job_request_encode, reference), &detail.table) &&
-	       wait_cause_parse(job_row_text((struct job_row){&detail, 0},
-					     JOB_COLUMN_WAIT_CAUSE)) == WAIT_CAUSE_UNMET_ELEMENT;
+	       wait_cause_parse(slurm_row_text((struct slurm_row){&detail, 0},
+					       JOB_COLUMN_WAIT_CAUSE)) == WAIT_CAUSE_UNMET_ELEMENT;
 }
 
 void array_rest_finish(struct array_rest *rest)

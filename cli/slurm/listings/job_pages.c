@@ -9,9 +9,10 @@
 #include "core/base/bytes_ops.h"
 #include "core/base/must.h"
 
-/* --- UPGRADE_FROM(0.6.0): remove this section. Its director takes one request for each reference,
- * and one for the elements of each array. --- */
+/* --- The previous release --- */
 
+/* UPGRADE_FROM(0.6.0): remove this section. Its director takes one request for each reference, and one
+ * for the elements of each array. */
 static bool has_previous_director;
 
 static bool read_detail(const char *reference, struct listed_jobs *out)
@@ -27,15 +28,15 @@ static void read_whole_listing(struct listing_query query, bool all, struct list
 	slurm_read_pages(&(struct pages){RPC_JOBS, arguments, .query = query}, &out->table);
 }
 
-static void pass_previous_elements(const struct job_pages *pages, struct job_row array)
+static void pass_previous_elements(const struct job_pages *pages, struct slurm_row array)
 {
-	struct listing_query query = {.since_us = job_row_number(array, JOB_COLUMN_SUBMITTED)};
+	struct listing_query query = {.since_us = slurm_row_number(array, JOB_COLUMN_SUBMITTED)};
 	struct listed_row element = {.array_number =
-					     (uint32_t)job_row_number(array, JOB_COLUMN_NUMBER),
+					     (uint32_t)slurm_row_number(array, JOB_COLUMN_NUMBER),
 				     .is_from_previous_release = true};
 	AUTO_LISTED_JOBS elements = {0};
 
-	(void)bytes_to_string(job_row_cell(array, JOB_COLUMN_ID).text, query.array,
+	(void)bytes_to_string(slurm_row_cell(array, JOB_COLUMN_ID).text, query.array,
 			      sizeof(query.array));
 	read_whole_listing(query, true, &elements);
 	for (element.row.jobs = &elements; element.row.index < elements.table.row_count;
@@ -43,29 +44,29 @@ static void pass_previous_elements(const struct job_pages *pages, struct job_row
 		pages->handle(pages->context, &element);
 }
 
-static bool has_uneven_indexes(struct job_row array)
+static bool has_uneven_indexes(struct slurm_row array)
 {
 	const struct job_array range = {
-		.first = (uint32_t)job_row_number(array, JOB_COLUMN_ARRAY_FIRST),
-		.last = (uint32_t)job_row_number(array, JOB_COLUMN_ARRAY_LAST),
-		.step = (uint32_t)job_row_number(array, JOB_COLUMN_ARRAY_STEP)};
+		.first = (uint32_t)slurm_row_number(array, JOB_COLUMN_ARRAY_FIRST),
+		.last = (uint32_t)slurm_row_number(array, JOB_COLUMN_ARRAY_LAST),
+		.step = (uint32_t)slurm_row_number(array, JOB_COLUMN_ARRAY_STEP)};
 
-	return job_array_count(&range) != job_row_number(array, JOB_COLUMN_ARRAY_TOTAL);
+	return job_array_count(&range) != slurm_row_number(array, JOB_COLUMN_ARRAY_TOTAL);
 }
 
-static void pass_previous_row(const struct job_pages *pages, struct job_row row)
+static void pass_previous_row(const struct job_pages *pages, struct slurm_row row)
 {
-	const char *array_id = job_row_text(row, JOB_COLUMN_ARRAY_ID);
-	const bool is_array = job_row_number(row, JOB_COLUMN_ARRAY_STEP) > 0;
+	const char *array_id = slurm_row_text(row, JOB_COLUMN_ARRAY_ID);
+	const bool is_array = slurm_row_number(row, JOB_COLUMN_ARRAY_STEP) > 0;
 	struct listed_row listed = {row, .is_from_previous_release = true};
 	AUTO_LISTED_JOBS array = {0};
-	const struct job_row detail = {&array, 0};
+	const struct slurm_row detail = {&array, 0};
 
 	if (array_id[0] && read_detail(array_id, &array))
-		listed.array_number = (uint32_t)job_row_number(detail, JOB_COLUMN_NUMBER);
+		listed.array_number = (uint32_t)slurm_row_number(detail, JOB_COLUMN_NUMBER);
 	if (is_array && has_uneven_indexes(row) &&
-	    read_detail(job_row_text(row, JOB_COLUMN_ID), &array))
-		listed.indexes = job_row_cell(detail, JOB_COLUMN_ARRAY_INDEXES).text;
+	    read_detail(slurm_row_text(row, JOB_COLUMN_ID), &array))
+		listed.indexes = slurm_row_cell(detail, JOB_COLUMN_ARRAY_INDEXES).text;
 	pages->handle(pages->context, &listed);
 	if (is_array)
 		pass_previous_elements(pages, row);
@@ -80,15 +81,15 @@ static void read_from_previous_director(struct job_pages *pages)
 		AUTO_LISTED_JOBS detail = {0};
 
 		if (read_detail(pages->references.items[i], &detail))
-			pass_previous_row(pages, (struct job_row){&detail, 0});
+			pass_previous_row(pages, (struct slurm_row){&detail, 0});
 	}
 	if (pages->references.count > 0)
 		return;
 	query.states = 0; /* an array's state says little about its elements */
-	read_whole_listing(query, pages->query.states & job_row_native_states(SLURM_ENDED_STATES),
+	read_whole_listing(query, pages->query.states & slurm_row_native_states(SLURM_ENDED_STATES),
 			   &jobs);
 	pages->history_start_us = jobs.table.history_start_us;
-	for (struct job_row row = {&jobs, 0}; row.index < jobs.table.row_count; row.index++)
+	for (struct slurm_row row = {&jobs, 0}; row.index < jobs.table.row_count; row.index++)
 		pass_previous_row(pages, row);
 }
 
@@ -96,10 +97,10 @@ static void read_from_previous_director(struct job_pages *pages)
 
 static void pass_rows(const struct job_pages *pages, struct listed_jobs *page)
 {
-	for (struct job_row row = {page, 0}; row.index < page->table.row_count; row.index++) {
+	for (struct slurm_row row = {page, 0}; row.index < page->table.row_count; row.index++) {
 		const struct listed_row listed = {
-			row, (uint32_t)job_row_number(row, JOB_COLUMN_ARRAY_NUMBER),
-			.indexes = job_row_cell(row, JOB_COLUMN_UNEVEN_INDEXES).text};
+			row, (uint32_t)slurm_row_number(row, JOB_COLUMN_ARRAY_NUMBER),
+			.indexes = slurm_row_cell(row, JOB_COLUMN_UNEVEN_INDEXES).text};
 
 		pages->handle(pages->context, &listed);
 	}

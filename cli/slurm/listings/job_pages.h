@@ -6,7 +6,7 @@
 #include "sched/api/jobs.h"
 
 struct listed_row {
-	struct job_row row;    /* valid during the call */
+	struct slurm_row row;  /* valid during the call */
 	uint32_t array_number; /* of an element; otherwise 0 */
 	struct bytes indexes;  /* of an array, unless they are evenly spaced; otherwise empty */
 	/* UPGRADE_FROM(0.6.0): remove this. With its director, the newest job comes first, and only the

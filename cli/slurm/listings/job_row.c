@@ -32,7 +32,7 @@ void listed_jobs_fini(struct listed_jobs *jobs)
 	table_fini(&jobs->table);
 }
 
-struct listing_cell job_row_cell(struct job_row row, enum job_column column)
+struct listing_cell slurm_row_cell(struct slurm_row row, enum job_column column)
 {
 	const struct table *table = &row.jobs->table;
 	uint8_t *position = &row.jobs->positions[column];
@@ -44,19 +44,19 @@ struct listing_cell job_row_cell(struct job_row row, enum job_column column)
 	return *table_cell(table, row.index, *position - 1u);
 }
 
-const char *job_row_text(struct job_row row, enum job_column column)
+const char *slurm_row_text(struct slurm_row row, enum job_column column)
 {
-	const struct bytes text = job_row_cell(row, column).text;
+	const struct bytes text = slurm_row_cell(row, column).text;
 
 	return text.len > 0 ? slurm_copy(text) : "";
 }
 
-uint64_t job_row_number(struct job_row row, enum job_column column)
+uint64_t slurm_row_number(struct slurm_row row, enum job_column column)
 {
-	return job_row_cell(row, column).number;
+	return slurm_row_cell(row, column).number;
 }
 
-uint32_t job_row_native_states(uint32_t slurm_states)
+uint32_t slurm_row_native_states(uint32_t slurm_states)
 {
 	uint32_t states = 0;
 
@@ -79,7 +79,7 @@ static void read_end(const char *name, struct slurm_job *job)
 	}
 }
 
-static void read_state(struct job_row row, struct slurm_job *job)
+static void read_state(struct slurm_row row, struct slurm_job *job)
 {
 	static const char *const by_wait[WAIT_CAUSE_COUNT] = {
 		[WAIT_CAUSE_DEPENDENCY] = "Dependency",
@@ -94,10 +94,10 @@ static void read_state(struct job_row row, struct slurm_job *job)
 		[WAIT_CAUSE_OWNER_MEMORY] = "AssocGrpMemLimit",
 		[WAIT_CAUSE_OWNER_RESOURCE] = "AssocGrpGRES",
 	};
-	const char *state = job_row_text(row, JOB_COLUMN_STATE);
-	const enum wait_cause wait = wait_cause_parse(job_row_text(row, JOB_COLUMN_WAIT_CAUSE));
+	const char *state = slurm_row_text(row, JOB_COLUMN_STATE);
+	const enum wait_cause wait = wait_cause_parse(slurm_row_text(row, JOB_COLUMN_WAIT_CAUSE));
 
-	read_end(job_row_text(row, JOB_COLUMN_END_CAUSE), job);
+	read_end(slurm_row_text(row, JOB_COLUMN_END_CAUSE), job);
 	for (enum job_state i = JOB_PENDING; i < JOB_STATE_COUNT; i++)
 		if (by_state[i].reason && strcmp(state, job_state_name(i)) == 0) {
 			job->state = by_state[i].state;
@@ -109,28 +109,28 @@ static void read_state(struct job_row row, struct slurm_job *job)
 		job->reason = by_state[JOB_STOPPED].reason;
 	else if (by_wait[wait])
 		job->reason = by_wait[wait];
-	if (job_row_number(row, JOB_COLUMN_PAUSED))
+	if (slurm_row_number(row, JOB_COLUMN_PAUSED))
 		job->reason = "PartitionDown";
 	if (!job->reason || job->number == 0)
 		exit(slurm_fail("the director's listing lacks job numbers or states"));
 }
 
 /* A native job has no Slurm options. Its resources are those of each task. */
-static struct slurm_shape read_native_shape(struct job_row row)
+static struct slurm_shape read_native_shape(struct slurm_row row)
 {
-	const uint32_t nodes = (uint32_t)job_row_number(row, JOB_COLUMN_GANG_NODES);
+	const uint32_t nodes = (uint32_t)slurm_row_number(row, JOB_COLUMN_GANG_NODES);
 	const uint32_t node_tasks =
-		nodes ? (uint32_t)job_row_number(row, JOB_COLUMN_STEP_COUNT) / nodes : 1;
+		nodes ? (uint32_t)slurm_row_number(row, JOB_COLUMN_STEP_COUNT) / nodes : 1;
 	const uint32_t cpus =
-		(uint32_t)MAX(howmany(job_row_number(row, JOB_COLUMN_TASK_CPU), 100), 1);
-	const uint32_t gpus = slurm_gpus_of(job_row_cell(row, JOB_COLUMN_RESOURCES));
+		(uint32_t)MAX(howmany(slurm_row_number(row, JOB_COLUMN_TASK_CPU), 100), 1);
+	const uint32_t gpus = slurm_gpus_of(slurm_row_cell(row, JOB_COLUMN_RESOURCES));
 
 	return (struct slurm_shape){.nodes = MAX(nodes, 1),
 				    .tasks = MAX(nodes, 1) * node_tasks,
 				    .cpus_per_task = cpus,
 				    .node_cpus = cpus * node_tasks,
 				    .node_gpus = gpus * node_tasks,
-				    .node_memory = job_row_number(row, JOB_COLUMN_MEMORY_LIMIT) *
+				    .node_memory = slurm_row_number(row, JOB_COLUMN_MEMORY_LIMIT) *
 						   node_tasks};
 }
 
@@ -152,9 +152,10 @@ static void parse_command(struct listing_cell list, struct slurm_job *job)
 	job->options = options;
 }
 
-static void read_command(struct job_row row, const struct slurm_job *similar, struct slurm_job *job)
+static void read_command(struct slurm_row row, const struct slurm_job *similar,
+			 struct slurm_job *job)
 {
-	const struct listing_cell command = job_row_cell(row, JOB_COLUMN_COMMAND);
+	const struct listing_cell command = slurm_row_cell(row, JOB_COLUMN_COMMAND);
 
 	if (similar && bytes_equal(similar->command, command.text)) {
 		job->command = similar->command;
@@ -168,20 +169,20 @@ static void read_command(struct job_row row, const struct slurm_job *similar, st
 	if (!job->is_supervised || slurm_request_read(options, &job->request) ||
 	    slurm_request_shape(&job->request, &job->shape))
 		job->shape = read_native_shape(row);
-	job->limit_s = howmany(job_row_number(row, JOB_COLUMN_TIMEOUT_MS), 1000);
+	job->limit_s = howmany(slurm_row_number(row, JOB_COLUMN_TIMEOUT_MS), 1000);
 	job->name = slurm_option(options, "job-name") ? slurm_option(options, "job-name")
-						      : job_row_text(row, JOB_COLUMN_NAME);
+						      : slurm_row_text(row, JOB_COLUMN_NAME);
 	if (!job->name[0] && options->arguments.count > 0)
 		job->name = basename(options->arguments.items[0]);
 	job->partition = slurm_option(options, "partition") ? slurm_option(options, "partition")
-							    : job_row_text(row, JOB_COLUMN_GROUP);
+							    : slurm_row_text(row, JOB_COLUMN_GROUP);
 	if (!job->partition[0])
 		job->partition = SLURM_DEFAULT_PARTITION;
 }
 
-static const char *read_step_workers(struct job_row row)
+static const char *read_step_workers(struct slurm_row row)
 {
-	struct listing_cell list = job_row_cell(row, JOB_COLUMN_STEP_WORKERS), item;
+	struct listing_cell list = slurm_row_cell(row, JOB_COLUMN_STEP_WORKERS), item;
 	struct words names = {0};
 
 	if (list.kind != CELL_LIST)
@@ -195,30 +196,31 @@ static const char *read_step_workers(struct job_row row)
 	return words_join(&names, ",");
 }
 
-struct slurm_job job_row_read(struct job_row row, const struct slurm_job *similar)
+struct slurm_job slurm_row_read(struct slurm_row row, const struct slurm_job *similar)
 {
-	struct slurm_job job = {.number = (uint32_t)job_row_number(row, JOB_COLUMN_NUMBER),
-				.user = job_row_text(row, JOB_COLUMN_ACCOUNT),
-				.worker = job_row_text(row, JOB_COLUMN_WORKER),
-				.step_workers = read_step_workers(row),
-				.uid = (uint32_t)job_row_number(row, JOB_COLUMN_UID),
-				.step_count = (uint32_t)job_row_number(row, JOB_COLUMN_STEP_COUNT),
-				.attempt = (uint32_t)job_row_number(row, JOB_COLUMN_ATTEMPT),
-				.priority = (uint32_t)job_row_number(row, JOB_COLUMN_PRIORITY),
-				.exit_code = (uint32_t)job_row_number(row, JOB_COLUMN_EXIT_CODE),
-				.submitted_us = job_row_number(row, JOB_COLUMN_SUBMITTED),
-				.started_us = job_row_number(row, JOB_COLUMN_STARTED),
-				.expected_start_us = job_row_number(row, JOB_COLUMN_EXPECTED_START),
-				.ran_until_us = job_row_number(row, JOB_COLUMN_RAN_UNTIL),
-				.ended_us = job_row_number(row, JOB_COLUMN_ENDED)};
-	const char *cause = job_row_text(row, JOB_COLUMN_END_CAUSE);
+	struct slurm_job job = {
+		.number = (uint32_t)slurm_row_number(row, JOB_COLUMN_NUMBER),
+		.user = slurm_row_text(row, JOB_COLUMN_ACCOUNT),
+		.worker = slurm_row_text(row, JOB_COLUMN_WORKER),
+		.step_workers = read_step_workers(row),
+		.uid = (uint32_t)slurm_row_number(row, JOB_COLUMN_UID),
+		.step_count = (uint32_t)slurm_row_number(row, JOB_COLUMN_STEP_COUNT),
+		.attempt = (uint32_t)slurm_row_number(row, JOB_COLUMN_ATTEMPT),
+		.priority = (uint32_t)slurm_row_number(row, JOB_COLUMN_PRIORITY),
+		.exit_code = (uint32_t)slurm_row_number(row, JOB_COLUMN_EXIT_CODE),
+		.submitted_us = slurm_row_number(row, JOB_COLUMN_SUBMITTED),
+		.started_us = slurm_row_number(row, JOB_COLUMN_STARTED),
+		.expected_start_us = slurm_row_number(row, JOB_COLUMN_EXPECTED_START),
+		.ran_until_us = slurm_row_number(row, JOB_COLUMN_RAN_UNTIL),
+		.ended_us = slurm_row_number(row, JOB_COLUMN_ENDED)};
+	const char *cause = slurm_row_text(row, JOB_COLUMN_END_CAUSE);
 
-	if (id_parse(job_row_text(row, JOB_COLUMN_ID), &job.id) != OK)
+	if (id_parse(slurm_row_text(row, JOB_COLUMN_ID), &job.id) != OK)
 		exit(slurm_fail(BAD_RESPONSE_MESSAGE));
 	read_state(row, &job);
 	read_command(row, similar, &job);
 	if (!job.user[0])
-		job.user = job_row_text(row, JOB_COLUMN_OWNER);
+		job.user = slurm_row_text(row, JOB_COLUMN_OWNER);
 	if (!job.user[0])
 		job.user = slurm_user_name(job.uid);
 	/* Listings have no column for the signal. */

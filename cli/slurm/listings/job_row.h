@@ -15,17 +15,17 @@ struct listed_jobs {
 #define AUTO_LISTED_JOBS __attribute__((cleanup(listed_jobs_fini))) struct listed_jobs
 void listed_jobs_fini(struct listed_jobs *jobs);
 
-struct job_row {
+struct slurm_row {
 	struct listed_jobs *jobs;
 	uint32_t index;
 };
 
-struct listing_cell job_row_cell(struct job_row row, enum job_column column);
+struct listing_cell slurm_row_cell(struct slurm_row row, enum job_column column);
 /* Cells that are nil give "" or 0. */
-const char *job_row_text(struct job_row row, enum job_column column);
-uint64_t job_row_number(struct job_row row, enum job_column column);
+const char *slurm_row_text(struct slurm_row row, enum job_column column);
+uint64_t slurm_row_number(struct slurm_row row, enum job_column column);
 
 /* The result shares the options of `similar` if it has the same command. That may be NULL. */
-struct slurm_job job_row_read(struct job_row row, const struct slurm_job *similar);
+struct slurm_job slurm_row_read(struct slurm_row row, const struct slurm_job *similar);
 /* A bit for each enum job_state in which a job may have one of these states of Slurm. */
-uint32_t job_row_native_states(uint32_t slurm_states);
+uint32_t slurm_row_native_states(uint32_t slurm_states);

@@ -163,10 +163,10 @@ static bool is_wanted(const struct reader *r, const struct slurm_job *job)
 
 /* A query for the caller also matches a login or an account that only shares its name, and an account
  * that has its uid on another machine. `caller` may be NULL. */
-static bool has_other_owner(const struct principal *caller, struct job_row row)
+static bool has_other_owner(const struct principal *caller, struct slurm_row row)
 {
-	const char *login = job_row_text(row, JOB_COLUMN_OWNER);
-	const char *account = job_row_text(row, JOB_COLUMN_ACCOUNT);
+	const char *login = slurm_row_text(row, JOB_COLUMN_OWNER);
+	const char *account = slurm_row_text(row, JOB_COLUMN_ACCOUNT);
 
 	if (!caller)
 		return false;
@@ -174,7 +174,7 @@ static bool has_other_owner(const struct principal *caller, struct job_row row)
 		return strcmp(account, caller->account) != 0;
 	if (!login[0] && caller->account[0]) /* only the job's uid is known */
 		return false;
-	if (login[0] && job_row_number(row, JOB_COLUMN_UID) != caller->uid) /* a reused name */
+	if (login[0] && slurm_row_number(row, JOB_COLUMN_UID) != caller->uid) /* a reused name */
 		return true;
 	return strcmp(login, caller->name) != 0;
 }
@@ -182,13 +182,13 @@ static bool has_other_owner(const struct principal *caller, struct job_row row)
 /* Only the director knows all names of an owner, so its choice stands unless it is such a match. */
 static bool is_owned(const struct reader *r, const struct listed_row *listed)
 {
-	const struct job_row row = listed->row;
+	const struct slurm_row row = listed->row;
 
 	if (!r->jobs->users && !r->jobs->only_own)
 		return true;
-	const char *login = job_row_text(row, JOB_COLUMN_OWNER);
-	const uint32_t uid = (uint32_t)job_row_number(row, JOB_COLUMN_UID);
-	const char *account = uid == 0 ? "root" : job_row_text(row, JOB_COLUMN_ACCOUNT);
+	const char *login = slurm_row_text(row, JOB_COLUMN_OWNER);
+	const uint32_t uid = (uint32_t)slurm_row_number(row, JOB_COLUMN_UID);
+	const char *account = uid == 0 ? "root" : slurm_row_text(row, JOB_COLUMN_ACCOUNT);
 	bool is_chosen = r->director_selects_users &&
 			 (r->user_count == 1 || !listed->is_from_previous_release);
 
@@ -351,11 +351,11 @@ static void end_array(struct reader *r)
 static void add_job(struct reader *r, const struct listed_row *listed, bool is_in_array,
 		    size_t mark)
 {
-	struct slurm_job job = job_row_read(listed->row, is_in_array ? &r->array.job : NULL);
+	struct slurm_job job = slurm_row_read(listed->row, is_in_array ? &r->array.job : NULL);
 
 	if (listed->array_number) {
 		job.array_number = listed->array_number;
-		job.indexes = slurm_decimal(job_row_number(listed->row, JOB_COLUMN_ARRAY_INDEX));
+		job.indexes = slurm_decimal(slurm_row_number(listed->row, JOB_COLUMN_ARRAY_INDEX));
 	}
 	if (!is_wanted(r, &job)) {
 		slurm_strings_release(mark);
@@ -370,7 +370,7 @@ static void add_job(struct reader *r, const struct listed_row *listed, bool is_i
 static void handle_row(void *context, const struct listed_row *listed)
 {
 	struct reader *r = context;
-	const struct job_row row = listed->row;
+	const struct slurm_row row = listed->row;
 	const bool is_in_array = array_rest_takes_row(&r->array, listed);
 
 	if (!is_in_array)
@@ -378,13 +378,13 @@ static void handle_row(void *context, const struct listed_row *listed)
 	const size_t mark = slurm_strings_mark();
 
 	if (r->has_one_id && !r->has_row)
-		r->jobs->last_ended_us = job_row_read(row, NULL).ended_us;
+		r->jobs->last_ended_us = slurm_row_read(row, NULL).ended_us;
 	r->has_row = true;
 	if (listed->is_from_previous_release)
 		r->visits_at_once = false;
 	if (!is_in_array && !is_owned(r, listed)) {
 		slurm_strings_release(mark);
-	} else if (job_row_number(row, JOB_COLUMN_ARRAY_STEP) > 0) {
+	} else if (slurm_row_number(row, JOB_COLUMN_ARRAY_STEP) > 0) {
 		r->array_mark = mark;
 		array_rest_init(&r->array, listed);
 	} else {
@@ -469,7 +469,7 @@ static void select_jobs(struct reader *r, struct job_pages *out)
 		out->request.ended_since_us = jobs->ended_since_us;
 		out->query.until_us = jobs->submitted_until_us;
 	}
-	out->query.states = job_row_native_states(states) | 1u << JOB_NONE; /* 0 has a meaning */
+	out->query.states = slurm_row_native_states(states) | 1u << JOB_NONE; /* 0 has a meaning */
 }
 
 /* For a job that had no row. An element that has left the history exists as long as its array. */
@@ -484,7 +484,7 @@ static bool look_up(struct slurm_jobs *jobs, const char *reference)
 		found = slurm_read_table(RPC_JOB, ARGUMENTS(job_request_encode, array),
 					 &detail.table);
 	if (found)
-		jobs->last_ended_us = job_row_read((struct job_row){&detail, 0}, NULL).ended_us;
+		jobs->last_ended_us = slurm_row_read((struct slurm_row){&detail, 0}, NULL).ended_us;
 	return found;
 }
 
