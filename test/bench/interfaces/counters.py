@@ -5,6 +5,7 @@ import os
 import platform
 import re
 import struct
+import time
 from pathlib import Path
 
 import cluster
@@ -40,6 +41,20 @@ class Counters:
         self.clock = open_event(TYPE_SOFTWARE, TASK_CLOCK)
         ids = [int((TRACING / f"events/syscalls/sys_enter_{call}/id").read_text()) for call in SYNC_CALLS]
         self.calls = [open_event(TYPE_TRACEPOINT, number) for number in ids]
+        self.idle_ms_per_s = 0.0
+
+    def measure_idle_rate(self) -> None:
+        """That of gossip and heartbeats."""
+        rates = []
+        for _ in range(5):
+            started, cpu_ms = time.monotonic(), self.cpu_ms()
+            cluster.let_time_pass(0.5, "the nodes are idle")
+            rates.append((self.cpu_ms() - cpu_ms) / (time.monotonic() - started))
+        self.idle_ms_per_s = min(rates)
+
+    def busy_ms(self) -> float:
+        """Only differences between two calls have a meaning."""
+        return self.cpu_ms() - self.idle_ms_per_s * time.monotonic()
 
     def cpu_ms(self) -> float:
         return read_event(self.clock) / 1e6
@@ -69,14 +84,13 @@ def other_processes() -> list[str]:
     return [name for name in os.listdir("/proc") if name.isdigit() and int(name) != os.getpid()]
 
 
-def all_are_asleep() -> bool:
-    """No thread of the lab computes, waits for a CPU or waits for the disk."""
-    for pid in other_processes():
-        with contextlib.suppress(*HAS_ENDED):
-            for thread in os.listdir(f"/proc/{pid}/task"):
-                with open(f"/proc/{pid}/task/{thread}/stat", "rb", buffering=0) as stat:
-                    if stat.read(512).rpartition(b") ")[2][:1] in (b"R", b"D"):
-                        return False
+def is_asleep(pid: str) -> bool:
+    """None of its threads computes, waits for a CPU or waits for the disk."""
+    with contextlib.suppress(*HAS_ENDED):
+        for thread in os.listdir(f"/proc/{pid}/task"):
+            with open(f"/proc/{pid}/task/{thread}/stat", "rb", buffering=0) as stat:
+                if stat.read(512).rpartition(b") ")[2][:1] in (b"R", b"D"):
+                    return False
     return True
 
 

@@ -32,7 +32,7 @@ class JobObjects(BasicObjects):
         jobs: list[Json] = [{**self.bed.varied_job(), "name": self.name, **fields} for _ in range(count)]
         for job in jobs:
             if "steps" in job:
-                del job["command"]
+                del job["command"], job["timeout_ms"]  # the steps' timeouts together could reach a window
         return self.bed.submit(jobs)
 
     def queued(self, count: int = 1, **fields: object) -> list[str]:

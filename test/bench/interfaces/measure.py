@@ -99,19 +99,19 @@ class Run:
             raise CaseFailure(f"it did not write {self.case.leaves}: {self.output()[-600:]}")
 
     async def measure(self, everything: Counters) -> Cost:
-        link = relay.Relay()
+        link = relay.Relay(everything)
         earlier_bytes = size_of_files(self.objects.directory)
         async with link.serving(self.objects.bed.scheduler.ip, self.node.settings["socket"]):
             await link.wait_until_idle(SETTLE_MAX_S)
             memory, client = MemoryRise(), Counters()
             try:
-                cpu_ms, syncs = everything.cpu_ms(), everything.syncs()
+                cpu_ms, syncs = everything.busy_ms(), everything.syncs()
                 await self.finish(self.start())
                 await link.wait_until_idle(SETTLE_MAX_S)  # the nodes may have work left
                 written_bytes = max(0, size_of_files(self.objects.directory) - earlier_bytes)
                 return Cost(round_trips=link.round_trips, syncs=everything.syncs() - syncs,
                             client_cpu_ms=client.cpu_ms(),
-                            nodes_cpu_ms=max(0, everything.cpu_ms() - cpu_ms - client.cpu_ms()),
+                            nodes_cpu_ms=max(0, everything.busy_ms() - cpu_ms - client.cpu_ms()),
                             client_peak_mib=int(self.peak.read_text()) / 1024, nodes_rise_mib=memory.mib(),
                             answer_bytes=self.stdout.stat().st_size + written_bytes,
                             has_sized_arguments=self.objects.has_sized_member)

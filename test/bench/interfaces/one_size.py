@@ -8,6 +8,7 @@ import json
 import os
 import shutil
 import sys
+import time
 from pathlib import Path
 from typing import Any
 
@@ -68,7 +69,9 @@ def main() -> None:
     hide_installation(lab)
     everything = counters.begin()
     bed = Testbed(lab, request["size"], request["seed"], Path(request["python_package"]))
+    everything.measure_idle_rate()
     for case in selected:
+        started = time.monotonic()
         try:
             cost = measure_against(request["smaller"].get(case.line), case, bed, everything)
             outcome = {"cost": dataclasses.asdict(cost)}
@@ -76,7 +79,8 @@ def main() -> None:
             outcome = {"failure": str(error).strip()}
             print(f"FAILED at size {bed.size}: {case.line}: {outcome['failure']}", file=sys.stderr, flush=True)
         with open(request["results"], "a") as results:
-            print(json.dumps({"line": case.line, **outcome}), file=results)
+            print(json.dumps({"line": case.line, "wall_s": round(time.monotonic() - started, 1), **outcome}),
+                  file=results)
     for node in lab.nodes:
         node.check_log()
 

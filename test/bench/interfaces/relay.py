@@ -1,7 +1,7 @@
 """A relay that counts a client's round trips, whatever its protocol and however busy the machine is.
 
 It acts as a link that is slower than any computation: requests pass at once, and responses are held until all
-processes are asleep. Requests that a client sends without waiting, on any number of connections, thus share one round
+processes are idle. Requests that a client sends without waiting, on any number of connections, thus share one round
 trip. TLS adds one round trip for each connection. TCP's handshake is not counted.
 """
 import asyncio
@@ -9,17 +9,19 @@ import contextlib
 import time
 from collections.abc import AsyncIterator, Awaitable, Callable
 
-from counters import all_are_asleep
+from counters import Counters, is_asleep, other_processes
 
 PORT = 9001
 SOCKET = "/run/relay.sock"
 HOLD_MAX_S = 0.5  # a job may compute for longer
-PAUSE_S = 0.001
+PAUSE_S = 0.002
+IDLE_CPU_MS = 1
 Streams = tuple[asyncio.StreamReader, asyncio.StreamWriter]
 
 
 class Relay:
-    def __init__(self) -> None:
+    def __init__(self, everything: Counters) -> None:
+        self.everything = everything
         self.round_trips = 0
         self.bytes = 0
         self.has_request = False
@@ -27,18 +29,23 @@ class Relay:
         self.has_held = asyncio.Event()
         self.writers: list[asyncio.StreamWriter] = []
 
+    async def observe(self, deadline: float) -> bool:
+        """Waits until each process has been asleep, and returns whether little has happened meanwhile.
+
+        On a busy machine, nodes that gossip are seldom all asleep at the same time."""
+        earlier_bytes, earlier_ms = self.bytes, self.everything.busy_ms()
+        awake = other_processes()
+        while awake and time.monotonic() < deadline:
+            awake = [pid for pid in awake if not is_asleep(pid)]
+            await asyncio.sleep(PAUSE_S)
+        return self.bytes == earlier_bytes and self.everything.busy_ms() - earlier_ms < IDLE_CPU_MS
+
     async def wait_until_idle(self, limit_s: float) -> None:
         """One look is not enough: a thread may wake another that has been passed, and then fall asleep."""
         deadline = time.monotonic() + limit_s
-        bytes_when_asleep = None
         while time.monotonic() < deadline:
-            if not all_are_asleep():
-                bytes_when_asleep = None
-            elif bytes_when_asleep == self.bytes:
+            if await self.observe(deadline) and await self.observe(deadline):
                 return
-            else:
-                bytes_when_asleep = self.bytes
-            await asyncio.sleep(PAUSE_S if bytes_when_asleep is not None else 3 * PAUSE_S)
 
     async def release_responses(self) -> None:
         while await self.has_held.wait():

@@ -77,7 +77,7 @@ class Testbed:
 
     def wait(self, jobs: Iterable[str]) -> None:
         for job in jobs:
-            self.client.job(job).wait(timeout=300)
+            self.client.job(job).wait(timeout=120)
 
     def add_service(self, name: str) -> str:
         self.call("PUT", f"/v1/services/{name}", {"file": f"[job]\nrun = echo {self.word(200)}\n"})
