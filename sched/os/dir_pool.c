@@ -109,6 +109,12 @@ static bool is_untouched(int dir_fd, const char *name)
 				      : strcmp(name, "work") == 0 && is_empty(dir_fd, name);
 }
 
+static bool drop_if_untouched(int dir_fd, const char *name)
+{
+	return is_untouched(dir_fd, name) &&
+	       (!is_reusable_name(name) || unlinkat(dir_fd, name, 0) == 0);
+}
+
 /* Whether we own the directory and others can neither list nor modify it. A shared workdir belongs
  * to the job's user. */
 static bool is_private(const struct stat *st)
@@ -178,7 +184,7 @@ static bool add_keeper_entry(int dir_fd, const char *name)
 	return false;
 }
 
-bool dir_pool_put_unused(const char *path)
+static bool put_if_all_pass(const char *path, bool (*visit)(int, const char *))
 {
 	char parent[KEEPER_TEXT_MAX];
 
@@ -189,8 +195,18 @@ bool dir_pool_put_unused(const char *path)
 	*name++ = '\0';
 	AUTO_FD dir_fd = open(parent, O_PATH | O_DIRECTORY | O_CLOEXEC);
 
-	return dir_fd >= 0 && is_attempt_name(name) &&
-	       all_entries_pass(dir_fd, name, is_untouched) && add_keeper_entry(dir_fd, name);
+	return dir_fd >= 0 && is_attempt_name(name) && all_entries_pass(dir_fd, name, visit) &&
+	       add_keeper_entry(dir_fd, name);
+}
+
+bool dir_pool_put_unused(const char *path)
+{
+	return put_if_all_pass(path, is_untouched);
+}
+
+bool dir_pool_put_without_files(const char *path)
+{
+	return put_if_all_pass(path, drop_if_untouched);
 }
 
 static bool take_numbered(const char *path, unsigned number)

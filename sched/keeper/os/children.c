@@ -413,14 +413,17 @@ bool children_pass_parts(void *children, int32_t pid, uint32_t count)
 /* Return an untouched attempt directory to the pool, or else discard an isolated job's private
  * workdir. True if the attempt now has no files. */
 static bool recycle_directory(struct children *c, const struct child *child,
-			      const uint64_t size[STREAM_COUNT], uint64_t now_us)
+			      const uint64_t size[STREAM_COUNT], bool had_files, uint64_t now_us)
 {
 	const char *out = child->output.paths[STREAM_OUT];
 	char directory[KEEPER_TEXT_MAX];
 
 	snprintf(directory, sizeof(directory), "%.*s", (int)(strrchr(out, '/') - out), out);
-	const bool pooled = size[STREAM_OUT] + size[STREAM_ERR] == 0 &&
-			    child->output.index.count == 0 && dir_pool_put_unused(directory);
+	const bool is_silent =
+		size[STREAM_OUT] + size[STREAM_ERR] == 0 && child->output.index.count == 0;
+	const bool pooled = is_silent && (had_files ? dir_pool_put_unused(directory)
+						    : dir_pool_put_without_files(directory));
+
 	if (child->isolated && c->janitor.namespace_fd >= 0)
 		janitor_schedule(&c->janitor, !pooled && job_dirs_discard_workdir(directory),
 				 now_us);
@@ -589,7 +592,9 @@ static void end_child(struct children *c, struct child *child, uint64_t now_us, 
 				     : read_launcher_exit(c, child, now_us, out);
 	take_supervisor_status(c, child, out);
 	children_watch_survivors(c, child, now_us);
-	if (output_pump_close(&child->pump))
+	const bool had_files = output_pump_close(&child->pump);
+
+	if (had_files)
 		output_watch_finish(&child->output, c->inotify_fd, now_us, size);
 	/* Readers find a gap where a file ends before the reported size. */
 	for (uint32_t i = 0; i < STREAM_COUNT; i++) {
@@ -610,7 +615,8 @@ static void end_child(struct children *c, struct child *child, uint64_t now_us, 
 	if (child->may_share_results)
 		out->wall_us =
 			files_helper_end_time_us(child->output.paths[STREAM_OUT], out->wall_us);
-	out->exited.clean = !out->exited.awaits_packer && recycle_directory(c, child, size, now_us);
+	out->exited.clean =
+		!out->exited.awaits_packer && recycle_directory(c, child, size, had_files, now_us);
 	out->exited.output_lost = output_pump_has_lost(&child->pump);
 	if (is_ours && child->uses_image_cache)
 		janitor_schedule_sweep(&c->janitor, now_us);
