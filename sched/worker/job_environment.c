@@ -34,9 +34,9 @@ static bool is_fence(const struct assignment *assignment, struct bytes entry)
 }
 
 /* Encode the assignment's variables, except those that the worker sets, and return their number.
- * With `p` NULL, only count. If `found` is given, set it when an entry starts with `name`. */
+ * With `p` NULL, only count. */
 static uint32_t encode_job_env(struct pack *p, const struct assignment *assignment,
-			       bool drops_packing_source, const char *name, bool *found)
+			       bool drops_packing_source)
 {
 	struct unpack u;
 	uint32_t encoded = 0;
@@ -54,8 +54,6 @@ static uint32_t encode_job_env(struct pack *p, const struct assignment *assignme
 		     bytes_has_prefix(entry, bytes_str(AMD_GPU_VARIABLE))) &&
 		    resource_set_find(&assignment->resources, RESOURCE_GPU))
 			continue;
-		if (found != NULL && bytes_has_prefix(entry, bytes_str(name)))
-			*found = true;
 		if (p != NULL)
 			pack_text(p, entry);
 		encoded++;
@@ -64,7 +62,36 @@ static uint32_t encode_job_env(struct pack *p, const struct assignment *assignme
 	return encoded;
 }
 
+/* The worker sets these only if the job does not. */
+enum default_variable {
+	DEFAULT_PATH,
+	DEFAULT_HOME,
+	DEFAULT_LANG,
+	DEFAULT_TMPDIR,
+	DEFAULT_XDG_CACHE,
+	DEFAULT_UV_PYTHONS,
+	DEFAULT_CONDA_PACKAGES,
+	DEFAULT_CUDA_DEVICES,
+	DEFAULT_CUDA_ORDER,
+	DEFAULT_HIP_DEVICES,
+	DEFAULT_COUNT,
+};
+
+static const char *const default_names[DEFAULT_COUNT] = {
+	[DEFAULT_PATH] = "PATH=",
+	[DEFAULT_HOME] = "HOME=",
+	[DEFAULT_LANG] = "LANG=",
+	[DEFAULT_TMPDIR] = "TMPDIR=",
+	[DEFAULT_XDG_CACHE] = "XDG_CACHE_HOME=",
+	[DEFAULT_UV_PYTHONS] = "UV_PYTHON_INSTALL_DIR=",
+	[DEFAULT_CONDA_PACKAGES] = "CONDA_PKGS_DIRS=",
+	[DEFAULT_CUDA_DEVICES] = GPU_VARIABLE,
+	[DEFAULT_CUDA_ORDER] = "CUDA_DEVICE_ORDER=",
+	[DEFAULT_HIP_DEVICES] = "HIP_VISIBLE_DEVICES=",
+};
+
 struct worker_env {
+	bool is_set_by_job[DEFAULT_COUNT];
 	char entries[WORKER_ENV_MAX][KEEPER_TEXT_MAX + 48];
 	uint32_t count;
 };
@@ -83,14 +110,29 @@ static __attribute__((format(printf, 2, 3))) void env_add(struct worker_env *add
 	added->count++;
 }
 
-static void env_add_default(struct worker_env *added, const struct assignment *assignment,
-			    const char *name, const char *value)
+/* Its entries are large, so they are not zeroed. */
+static void env_init(struct worker_env *added, const struct assignment *assignment)
 {
-	bool found = false;
+	struct unpack u;
+	const uint32_t count = unpack_begin(&u, assignment->env, 0);
 
-	encode_job_env(NULL, assignment, false, name, &found);
-	if (!found)
-		env_add(added, "%s%s", name, value);
+	added->count = 0;
+	memset(added->is_set_by_job, 0, sizeof(added->is_set_by_job));
+	for (uint32_t i = 0; i < count; i++) {
+		const struct bytes entry = unpack_text(&u, JOB_TEXT_MAX);
+
+		for (uint32_t k = 0; k < DEFAULT_COUNT && entry.len > 0; k++)
+			if (entry.data[0] == default_names[k][0] &&
+			    bytes_has_prefix(entry, bytes_str(default_names[k])))
+				added->is_set_by_job[k] = true;
+	}
+}
+
+static void env_add_default(struct worker_env *added, enum default_variable variable,
+			    const char *value)
+{
+	if (!added->is_set_by_job[variable])
+		env_add(added, "%s%s", default_names[variable], value);
 }
 
 static void add_gpu_defaults(struct worker_env *added, const struct job_host *host,
@@ -100,25 +142,22 @@ static void add_gpu_defaults(struct worker_env *added, const struct job_host *ho
 
 	if (!reserved) {
 		if (host->has_gpus) /* hide other jobs' GPUs */
-			env_add_default(added, assignment, GPU_VARIABLE, "");
+			env_add_default(added, DEFAULT_CUDA_DEVICES, "");
 		return;
 	}
-	env_add_default(added, assignment, "CUDA_DEVICE_ORDER=", GPU_PCI_ORDER);
+	env_add_default(added, DEFAULT_CUDA_ORDER, GPU_PCI_ORDER);
 	/* Ray refuses ROCm's variable without HIP's, which counts within it. */
 	if (host->gpus && host->gpus->vendor == GPU_AMD)
-		env_add_default(added, assignment,
-				"HIP_VISIBLE_DEVICES=", device_env_positions(reserved).s);
+		env_add_default(added, DEFAULT_HIP_DEVICES, device_env_positions(reserved).s);
 }
 
 /* Whether its HOME is a real one, which has its usual caches, and the credentials that tools keep there.
  * What is built in a --directory outlives the cache, and must not link into it. A Slurm job gets its variables from its supervisor. */
-static bool has_real_home(const struct job_host *host, const struct assignment *assignment)
+static bool has_real_home(const struct worker_env *added, const struct job_host *host,
+			  const struct assignment *assignment)
 {
-	bool sets_home = false;
-
-	encode_job_env(NULL, assignment, false, "HOME=", &sets_home);
-	if (sets_home || host->home[0] != '\0' || assignment->user[0] != '\0' ||
-	    assignment->directory[0] != '\0')
+	if (added->is_set_by_job[DEFAULT_HOME] || host->home[0] != '\0' ||
+	    assignment->user[0] != '\0' || assignment->directory[0] != '\0')
 		return true;
 	return slurm_invocation_parse(assignment->command).role != SLURM_ROLE_NONE;
 }
@@ -128,18 +167,19 @@ static void add_cache_variables(struct worker_env *added, const struct job_host 
 {
 	/* uv's cached environments link to the interpreters that it downloads. */
 	static const struct {
-		const char *name, *subdirectory;
-	} tools[] = {{"XDG_CACHE_HOME=", ""},
-		     {"UV_PYTHON_INSTALL_DIR=", "/uv-python"},
-		     {"CONDA_PKGS_DIRS=", "/conda-pkgs"}};
+		enum default_variable variable;
+		const char *subdirectory;
+	} tools[] = {{DEFAULT_XDG_CACHE, ""},
+		     {DEFAULT_UV_PYTHONS, "/uv-python"},
+		     {DEFAULT_CONDA_PACKAGES, "/conda-pkgs"}};
 	char path[KEEPER_TEXT_MAX + 16];
 
 	env_add(added, OWNER_CACHE_VARIABLE "=%s", host->cache);
-	if (has_real_home(host, assignment))
+	if (has_real_home(added, host, assignment))
 		return;
 	for (size_t i = 0; i < sizeof(tools) / sizeof(*tools); i++) {
 		snprintf(path, sizeof(path), "%s%s", host->cache, tools[i].subdirectory);
-		env_add_default(added, assignment, tools[i].name, path);
+		env_add_default(added, tools[i].variable, path);
 	}
 }
 
@@ -186,9 +226,9 @@ void job_environment_build(const struct job_host *host, const struct assignment 
 	struct secret secrets[SECRETS_MAX];
 	uint32_t secret_count = secrets_list(assignment->options.secrets, secrets);
 	const bool has_files = job_files_any(&assignment->options.files);
-	struct worker_env added; /* large, so deliberately not zeroed */
+	struct worker_env added;
 
-	added.count = 0;
+	env_init(&added, assignment);
 	env_add(&added, "WITAN_JOB=%s", id_text(assignment->attempt.job).s);
 	env_add(&added, "WITAN_STEP=%u", assignment->attempt.step);
 	env_add(&added, "WITAN_ATTEMPT=%u", assignment->attempt.number);
@@ -209,12 +249,12 @@ void job_environment_build(const struct job_host *host, const struct assignment 
 	if (assignment->options.files.download.len > 0 && assignment->optional_downloads > 0)
 		env_add(&added, OPTIONAL_VARIABLE "=%u", assignment->optional_downloads);
 	if (!assignment->options.image.reference[0]) { /* an image has its own defaults */
-		env_add_default(&added, assignment, "PATH=", host->path);
+		env_add_default(&added, DEFAULT_PATH, host->path);
 		if (assignment->user[0] ==
 		    '\0') /* otherwise the keeper looks up that user's home */
-			env_add_default(&added, assignment,
-					"HOME=", host->home[0] == '\0' ? directory : host->home);
-		env_add_default(&added, assignment, "LANG=", host->lang);
+			env_add_default(&added, DEFAULT_HOME,
+					host->home[0] == '\0' ? directory : host->home);
+		env_add_default(&added, DEFAULT_LANG, host->lang);
 		if (host->socket && host->socket[0])
 			env_add(&added, "WITAN_SOCKET=%s", host->socket);
 	}
@@ -223,7 +263,7 @@ void job_environment_build(const struct job_host *host, const struct assignment 
 		const char *tmpdir = assignment->options.image.reference[0] ? "/tmp" : host->tmpdir;
 
 		env_add(&added, TMPDIR_VARIABLE "=%s", tmpdir);
-		env_add_default(&added, assignment, "TMPDIR=", tmpdir);
+		env_add_default(&added, DEFAULT_TMPDIR, tmpdir);
 	}
 	if (host->cache != NULL)
 		add_cache_variables(&added, host, assignment);
@@ -231,15 +271,15 @@ void job_environment_build(const struct job_host *host, const struct assignment 
 	for (uint32_t i = 0; i < secret_count; i++)
 		env_add(&added, "WITAN_SECRET_%s=/dev/fd/%u", secrets[i].name, SECRET_FIRST_FD + i);
 	struct pack p = pack_message(
-		out,
-		added.count + 3 * has_files + (assignment->options.files.checkpoint.path.len > 0) +
-			device_env_encode(NULL, &assignment->resources, host->gpus) +
-			encode_job_env(NULL, assignment, host->drops_packing_source, NULL, NULL));
+		out, added.count + 3 * has_files +
+			     (assignment->options.files.checkpoint.path.len > 0) +
+			     device_env_encode(NULL, &assignment->resources, host->gpus) +
+			     encode_job_env(NULL, assignment, host->drops_packing_source));
 	for (uint32_t i = 0; i < added.count; i++)
 		pack_str(&p, added.entries[i]);
 	if (has_files)
 		encode_files_variable(&p, assignment);
 	device_env_encode(&p, &assignment->resources, host->gpus);
-	encode_job_env(&p, assignment, host->drops_packing_source, NULL, NULL);
+	encode_job_env(&p, assignment, host->drops_packing_source);
 	must(pack_err(&p) == OK);
 }
