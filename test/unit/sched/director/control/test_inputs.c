@@ -421,6 +421,41 @@ static void other_results_are_not_copied(void **state)
 	assert_int_equal(task_count, 0);
 }
 
+static struct id late_element;
+static struct attempt last_copied;
+
+static struct copy_outcome copy_all_but_late_element(void *context, const struct copy_task *task)
+{
+	if (id_equal(task->copy.attempt.job, late_element))
+		return (struct copy_outcome){.state = COPY_PENDING};
+	last_copied = task->copy.attempt;
+	return copy_at_once(context, task);
+}
+
+static void the_search_for_copies_resumes_and_checks_all_at_the_end(void **state)
+{
+	struct world *w = *state;
+	struct dependency_index *inputs = &w->director[1]->jobs.inputs;
+	const struct id array = submit_producer(w, 3), dependent = submit_dependent(w, array);
+
+	late_element = job_array_element_id(array, 3);
+	lookup = copy_all_but_late_element;
+	for (uint32_t i = 1; i <= 3; i++)
+		end_job(w, 0, job_array_element_id(array, i), 0);
+	settle(w);
+	const struct state_key earlier_copy = result_copy_key(last_copied);
+
+	kv_delete(w->kv, state_key_bytes(&earlier_copy));
+	dependency_index_mark_dirty(inputs, dependent);
+	settle(w);
+	assert_int_equal(dependency_index_find(inputs, dependent)->unready_input.index, 3);
+	late_element = id_none;
+	settle(w);
+	assert_int_equal(look(w, dependent).state, JOB_PENDING);
+	pass_minutes(w, 2); /* an audit copies it again */
+	assert_int_equal(look(w, dependent).state, JOB_QUEUED);
+}
+
 #define world_test(name) cmocka_unit_test_setup_teardown(name, open_world, close_world)
 
 int main(void)
@@ -439,6 +474,7 @@ int main(void)
 		world_test(a_copy_that_is_no_longer_wanted_ends_at_once),
 		world_test(an_input_that_is_needed_again_during_an_audit_is_recorded),
 		world_test(releasing_one_step_keeps_the_task_of_another),
+		world_test(the_search_for_copies_resumes_and_checks_all_at_the_end),
 		world_test(other_results_are_not_copied),
 	};
 
