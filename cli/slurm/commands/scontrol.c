@@ -114,14 +114,50 @@ static int add_time_limit(struct changes *changes, const struct slurm_job *job, 
 	return 0;
 }
 
-/* The director would accept a waiting job, and do nothing. */
-static int add_requeue(struct changes *changes, const char *id)
+static bool is_row_of(const struct slurm_job *row, uint32_t number, const char *index)
 {
-	struct slurm_jobs jobs = {0};
+	if (!index)
+		return row->number == number || row->array_number == number;
+	return row->array_number == number && !row->is_folded && !strcmp(row->indexes, index);
+}
 
-	if (!slurm_jobs_add(&jobs, id) || jobs.count == 0)
+/* Like slurm_jobs_add() for `out`, but makes no request if `listed` has rows of the job. */
+static bool find_rows(const struct slurm_jobs *listed, const char *id, struct slurm_jobs *out)
+{
+	const uint32_t number = (uint32_t)strtoul(id, NULL, 10);
+	const char *index = strchr(id, '_') ? strchr(id, '_') + 1 : NULL;
+	struct slurm_job *folded = NULL;
+	uint32_t count = 0;
+
+	*out = (struct slurm_jobs){.states = listed->states};
+	for (uint32_t i = 0; i < listed->count; i++)
+		count += is_row_of(listed->items[i], number, index);
+	if (count == 0)
+		return slurm_jobs_add(out, id);
+	out->items = slurm_allocate(count, sizeof(struct slurm_job *));
+	for (uint32_t i = 0; i < listed->count; i++) {
+		struct slurm_job *row = listed->items[i];
+
+		if (!is_row_of(row, number, index))
+			continue;
+		if (row->is_folded)
+			folded = row;
+		else
+			out->items[out->count++] = row;
+		if (!index && row->array_number == number)
+			out->last_array = number;
+	}
+	if (folded)
+		out->items[out->count++] = folded;
+	return true;
+}
+
+/* The director would accept a waiting job, and do nothing. */
+static int add_requeue(struct changes *changes, const char *id, const struct slurm_jobs *jobs)
+{
+	if (jobs->count == 0)
 		return slurm_fail("Invalid job id specified: %s", id);
-	if (jobs.count == 1 && jobs.items[0]->state == SLURM_PENDING)
+	if (jobs->count == 1 && jobs->items[0]->state == SLURM_PENDING)
 		return slurm_fail("cannot requeue job %s: it is pending", id);
 	add_action(changes, id);
 	return 0;
@@ -140,16 +176,17 @@ static int refuse_to_hold_started(const struct slurm_jobs *jobs)
 	return code;
 }
 
-static int add_job(struct changes *changes, const char *id, const char *limit)
+static int add_job(struct changes *changes, const struct slurm_jobs *listed, const char *id,
+		   const char *limit)
 {
 	const char *verb = changes->verb;
-	struct slurm_jobs jobs = {.states = SLURM_ACTIVE_STATES};
+	struct slurm_jobs jobs;
 	int code = 0;
 
-	if (!strcmp(verb, "requeue"))
-		return add_requeue(changes, id);
-	if (!slurm_jobs_add(&jobs, id))
+	if (!find_rows(listed, id, &jobs))
 		return slurm_fail("Invalid job id specified: %s", id);
+	if (changes->method == RPC_JOB_REQUEUE)
+		return add_requeue(changes, id, &jobs);
 	const bool has_unstarted = jobs.count > 0 && jobs.items[jobs.count - 1]->is_unstarted;
 
 	if (!strcmp(verb, "release") && jobs.last_array && !has_unstarted)
@@ -173,18 +210,26 @@ static int change_jobs(const char *verb, const char *list, const char *limit)
 {
 	const struct words ids = words_split(list, ",");
 	struct changes changes = {.verb = verb, .method = limit ? RPC_JOB_SET : RPC_JOB_ACTION};
+	struct slurm_jobs listed = {.states = SLURM_ACTIVE_STATES};
+	struct words valid = {0}; /* an invalid id ends the list */
 	int code = ids.count > 0 ? 0 : slurm_fail("%s needs a job id", verb);
 
-	if (!strcmp(verb, "requeue"))
+	if (!strcmp(verb, "requeue")) {
 		changes.method = RPC_JOB_REQUEUE;
-	for (uint32_t i = 0; i < ids.count; i++) {
-		if (!slurm_job_reference(ids.items[i])) {
-			code = slurm_fail("Invalid job id %s", ids.items[i]);
-			break;
-		}
-		code |= add_job(&changes, ids.items[i], limit);
+		listed.states = SLURM_ALL_STATES;
 	}
-	return code | send_changes(&changes);
+	while (valid.count < ids.count && slurm_job_reference(ids.items[valid.count]))
+		words_add(&valid, ids.items[valid.count]);
+	if (valid.count > 1) {
+		listed.ids = words_join(&valid, ",");
+		(void)slurm_jobs_read(&listed);
+	}
+	for (uint32_t i = 0; i < valid.count; i++)
+		code |= add_job(&changes, &listed, valid.items[i], limit);
+	code |= send_changes(&changes);
+	if (valid.count < ids.count)
+		return slurm_fail("Invalid job id %s", ids.items[valid.count]);
+	return code;
 }
 
 static int update(const struct words *settings)
