@@ -5,21 +5,11 @@
 #include <stdio.h>
 
 #include "core/base/must.h"
-#include "core/machine/respond.h"
 #include "sched/api/jobs.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/reply_lists.h"
 #include "sched/director/control/role/read_fence.h"
 #include "sched/director/control/role/schema_upgrade.h"
-
-void reply_respond(const struct reply_target *reply, struct rpc_response response,
-		   struct outbox *outbox)
-{
-	if (reply->lists)
-		reply_lists_answer(reply, &response);
-	else
-		outbox_respond(outbox, &reply->peer, reply->purpose, reply->request_id, response);
-}
 
 static void reply_send(const struct reply_target *reply, uint8_t code, enum rpc_error_kind kind,
 		       struct bytes body, const char *reason, struct outbox *outbox)
@@ -28,7 +18,7 @@ static void reply_send(const struct reply_target *reply, uint8_t code, enum rpc_
 		.code = code, .body = body, .error = bytes_str(reason), .kind = kind};
 
 	must(code == EXIT_OK || reason[0]);
-	reply_respond(reply, response, outbox);
+	reply_lists_respond(reply, response, outbox);
 }
 
 void reply_ok(const struct reply_target *reply, struct outbox *outbox)

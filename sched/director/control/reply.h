@@ -22,10 +22,6 @@ struct director;
 #define ERROR_LEVEL_RISES       "the cluster is still raising its state level; try again"
 #define ERROR_JOB_GONE          "the job no longer exists"
 
-/* Every response goes through this, because the request may be an item of a list. */
-void reply_respond(const struct reply_target *reply, struct rpc_response response,
-		   struct outbox *outbox);
-
 /* Report success with an empty body. */
 void reply_ok(const struct reply_target *reply, struct outbox *outbox);
 

@@ -5,9 +5,9 @@
 #include <string.h>
 
 #include "core/base/request_table.h"
+#include "core/machine/respond.h"
 #include "sched/api/request_list.h"
 #include "sched/director/control/context.h"
-#include "sched/director/control/reply.h"
 
 #define LISTS_MAX WAITERS_MAX
 /* Of the answers in all lists. Above it, no list begins, and each keeps only one answer. */
@@ -81,11 +81,8 @@ bool reply_lists_begin(struct director *d, const struct reply_target *reply, uin
 {
 	struct reply_lists *lists = d->reply_lists;
 
-	if (lists->table.count == LISTS_MAX || lists->held_bytes > HELD_BYTES_MAX) {
-		reply_refuse(d, reply, EXIT_NO_DIRECTOR,
-			     "too many requests for several jobs are pending; try again");
+	if (lists->table.count == LISTS_MAX || lists->held_bytes > HELD_BYTES_MAX)
 		return false;
-	}
 	struct reply_list *list = must_malloc(sizeof(*list));
 
 	*list = (struct reply_list){.reply = *reply,
@@ -114,26 +111,32 @@ bool reply_lists_is_full(const struct reply_target *target)
 	return find_list(target)->is_full;
 }
 
+/* The result borrows from `list` or `body`. */
+static struct rpc_response make_response(const struct reply_list *list, struct buffer *body)
+{
+	if (list->retry.reason &&
+	    (list->answer_count == 0 || list->retry.kind == RPC_ERROR_OUTCOME_UNKNOWN))
+		return (struct rpc_response){.code = EXIT_NO_DIRECTOR,
+					     .kind = list->retry.kind,
+					     .error = bytes_str(list->retry.reason)};
+	if (list->answer_count == 0) /* a client then asks for each item alone */
+		return (struct rpc_response){
+			.code = EXIT_USAGE, .error = BYTES("the response is too large for a list")};
+	must_ok(request_list_response_encode(buffer_bytes(&list->answers), list->answer_count,
+					     body));
+	return (struct rpc_response){.body = buffer_bytes(body)};
+}
+
 static void respond_if_complete(struct reply_lists *lists, struct reply_list *list)
 {
-	struct outbox *outbox = lists->d->outbox;
+	const struct reply_target *to = &list->reply;
 	/* Not a scratch buffer, which the caller may be using. */
 	AUTO_BUFFER body = BUFFER_INIT(FRAME_MAX);
 
 	if (!list->has_all_items || list->unanswered_count > 0)
 		return;
-	if (list->retry.kind == RPC_ERROR_OUTCOME_UNKNOWN) {
-		reply_outcome_unknown(&list->reply, list->retry.reason, outbox);
-	} else if (list->answer_count > 0) {
-		must_ok(request_list_response_encode(buffer_bytes(&list->answers),
-						     list->answer_count, &body));
-		reply_body(&list->reply, buffer_bytes(&body), outbox);
-	} else if (list->retry.reason) {
-		reply_error(&list->reply, EXIT_NO_DIRECTOR, list->retry.reason, outbox);
-	} else { /* a client then asks for each item alone */
-		reply_error(&list->reply, EXIT_USAGE, "the response is too large for a list",
-			    outbox);
-	}
+	outbox_respond(lists->d->outbox, &to->peer, to->purpose, to->request_id,
+		       make_response(list, &body));
 	remove_list(lists, list);
 }
 
@@ -171,7 +174,7 @@ static void add_answer(struct reply_lists *lists, struct reply_list *list, uint3
 					   lists->d->now_us + list->linger_us);
 }
 
-void reply_lists_answer(const struct reply_target *item, const struct rpc_response *response)
+static void answer_item(const struct reply_target *item, const struct rpc_response *response)
 {
 	struct reply_list *list = find_list(item);
 
@@ -181,6 +184,15 @@ void reply_lists_answer(const struct reply_target *item, const struct rpc_respon
 		add_answer(item->lists, list, (uint32_t)item->request_id, response);
 	list->unanswered_count--;
 	respond_if_complete(item->lists, list);
+}
+
+void reply_lists_respond(const struct reply_target *reply, struct rpc_response response,
+			 struct outbox *outbox)
+{
+	if (reply->lists)
+		answer_item(reply, &response);
+	else
+		outbox_respond(outbox, &reply->peer, reply->purpose, reply->request_id, response);
 }
 
 uint64_t reply_lists_take_due(struct director *d)

@@ -191,9 +191,13 @@ static void dispatch_list(struct director *d, const struct rpc_request *request,
 	struct reply_target list_reply;
 	struct request_list list;
 
-	if (!DECODE_OR_REFUSE(d, request, reply, request_list_decode, &list) ||
-	    !reply_lists_begin(d, reply, list.count, &list_reply))
+	if (!DECODE_OR_REFUSE(d, request, reply, request_list_decode, &list))
 		return;
+	if (!reply_lists_begin(d, reply, list.count, &list_reply)) {
+		reply_refuse(d, reply, EXIT_NO_DIRECTOR,
+			     "too many requests for several jobs are pending; try again");
+		return;
+	}
 	for (uint32_t i = 0; i < list.count; i++) {
 		const size_t unsent_bytes = d->batches.unsent_bytes;
 

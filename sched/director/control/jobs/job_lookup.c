@@ -10,7 +10,6 @@
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/job_names.h"
 #include "sched/director/control/jobs/job_numbers.h"
-#include "sched/director/control/jobs/retention.h"
 #include "sched/director/control/txn.h"
 #include "sched/job/job_reference.h"
 #include "sched/job/records/job_number.h"
@@ -187,21 +186,20 @@ static const struct array_state *match_derived(struct director *d, const struct 
 	return NULL;
 }
 
-/* A restore also skips numbers, so a used one proves an eviction only if there have been some. */
 static void refuse_missing(struct director *d, const char *text, bool has_used_number,
 			   const struct reply_target *reply)
 {
-	if (retention_history_start_us(d) == 0)
-		reply_not_found(d, reply, "no job %.36s; " ADVICE_LIST_JOBS, text);
-	else if (has_used_number)
+	if (has_used_number)
 		reply_not_found(d, reply,
 				"no job %.36s: it has left the job history, so its result is "
 				"unknown; a larger history_jobs or history_keep_s keeps more",
 				text);
-	else
+	else if (job_lookup_first_job_is_gone(d))
 		reply_not_found(d, reply,
 				"no job %.36s, or it has left the job history; " ADVICE_LIST_JOBS,
 				text);
+	else
+		reply_not_found(d, reply, "no job %.36s; " ADVICE_LIST_JOBS, text);
 }
 
 /* Whether the id starts with a number that was used, and that no job has now. An element's id has none. */

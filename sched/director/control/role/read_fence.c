@@ -7,6 +7,7 @@
 #include "core/base/must.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/reply.h"
+#include "sched/director/control/reply_lists.h"
 
 struct deferred_refusal {
 	struct reply_target reply;
@@ -66,7 +67,7 @@ static void finish_refusal(struct director *d, const struct deferred_refusal *re
 		.kind = is_confirmed ? refusal->kind : RPC_ERROR_OTHER,
 		.error = bytes_str(is_confirmed ? refusal->reason : ERROR_NO_DIRECTOR)};
 
-	reply_respond(&refusal->reply, response, d->outbox);
+	reply_lists_respond(&refusal->reply, response, d->outbox);
 	free(refusal->reason);
 }
 
