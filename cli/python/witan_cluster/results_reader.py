@@ -93,6 +93,8 @@ class ResultsReader(tarfile.TarFile):
         entry = self._read_usual_entry() or super().next()
         if entry is None:
             self._check_end()
+        elif entry.size < 0 or self.offset < entry.offset_data:  # tarfile would read the same entries for ever
+            raise tarfile.ReadError(f"the entry at byte {entry.offset} has a negative size")
         elif entry.sparse and {"size", "GNU.sparse.realsize"} <= entry.pax_headers.keys():
             stored_size = sum(max(length, 0) for _, length in getattr(entry, "sparse"))
             entry.size = int(entry.pax_headers["GNU.sparse.realsize"])
