@@ -112,10 +112,14 @@ void metric_columns_init(struct metric_columns *columns, struct bytes entries,
 	*columns = (struct metric_columns){0};
 	metric_files_init(&columns->files, entries);
 	id_map_init(&columns->positions, METRIC_NAMES_MAX);
-	for (struct results_entry entry; results_index_next(&entries, &entry); line_count++)
-		for (struct metric_list list = metrics_of_entry(&entry);
-		     metrics_next(&list, &metric);)
+	for (struct results_entry entry; results_index_next(&entries, &entry); line_count++) {
+		struct metric_list list = metrics_of_entry(&entry);
+
+		if (bytes_equal(list.rest, METRICS_LEFT_OUT))
+			columns->is_incomplete = true;
+		while (metrics_next(&list, &metric))
 			add_column(columns, identify(columns, list.file, metric.name));
+	}
 	rename_clashes(columns, inputs);
 	columns->csv_count = (uint32_t)min_u64(
 		columns->count, min_u64(CSV_METRICS_MAX, CSV_CELLS_MAX / line_count));
@@ -179,7 +183,7 @@ static void add_member(struct buffer *json, const char *name, struct metric metr
 
 void metric_columns_extend_header(const struct metric_columns *columns, struct result_lines *tables)
 {
-	if (columns->count == 0)
+	if (columns->count == 0 || columns->is_incomplete)
 		return;
 	struct metric *cells = must_calloc(columns->csv_count, sizeof(*cells));
 
@@ -197,7 +201,7 @@ void metric_columns_extend_row(const struct metric_columns *columns,
 	struct metric metric;
 	uint32_t position;
 
-	if (columns->count == 0)
+	if (columns->count == 0 || columns->is_incomplete)
 		return;
 	struct metric *cells = must_calloc(columns->csv_count, sizeof(*cells));
 

@@ -11,7 +11,10 @@ struct metric_columns {
 	struct id_map positions; /* by the hash of the label and the key */
 	char **names;            /* with `metric_` in front if the table has that name already */
 	uint32_t count, capacity;
-	uint32_t csv_count;  /* results.csv has only the first ones */
+	uint32_t csv_count; /* results.csv has only the first ones */
+	/* The index lacks the metrics of some rows. The tables then have none, because an empty cell would say
+	 * that the row had no value. */
+	bool is_incomplete;
 	bool has_full_lines; /* otherwise a line of results.jsonl has only its row's metrics */
 };
 

@@ -14,6 +14,9 @@
 #define METRICS_TOTAL_SIZE_MAX (64u << 20)
 #define METRIC_NAMES_MAX       (1u << 29) /* more than any index holds */
 
+/* Replaces the list of a row that would exceed METRICS_TOTAL_SIZE_MAX. It reads as an empty list. */
+#define METRICS_LEFT_OUT BYTES("left out")
+
 enum metric_kind {
 	METRIC_NULL = 'n',
 	METRIC_LITERAL = 'l', /* a JSON number as it was written, `true` or `false` */

@@ -547,15 +547,21 @@ void results_directory_finish(struct results_directory *d, const char *name)
 
 static void warn_once_of_overflow(const struct metric_columns *metrics)
 {
-	static bool has_warned;
+	static bool has_warned_of_size, has_warned_of_width;
 
-	if (has_warned || metrics->csv_count == metrics->count)
-		return;
-	fail(EXIT_OK,
-	     "warning: " RESULTS_TABLE " has room for only %u metrics; " RESULTS_EXACT_TABLE
-	     " has them all",
-	     metrics->csv_count);
-	has_warned = true;
+	if (metrics->is_incomplete) {
+		if (!has_warned_of_size)
+			fail(EXIT_OK,
+			     "warning: the tables have no metrics, as those exceed 64 MiB in "
+			     "all; read them from the rows' files");
+		has_warned_of_size = true;
+	} else if (metrics->csv_count < metrics->count && !has_warned_of_width) {
+		fail(EXIT_OK,
+		     "warning: " RESULTS_TABLE " has room for only %u metrics; " RESULTS_EXACT_TABLE
+		     " has them all",
+		     metrics->csv_count);
+		has_warned_of_width = true;
+	}
 }
 
 static enum err build_tables(struct bytes header, struct bytes entries, struct result_lines *out)

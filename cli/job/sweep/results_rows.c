@@ -55,6 +55,12 @@ static bool add_header(struct next_stage *stage, struct input_table *table)
 
 		if (!uses_metric(stage, name))
 			continue;
+		if (stage->metrics->is_incomplete)
+			return input_table_fail(
+				table,
+				"{%.*s} is no column, as the metrics exceed 64 MiB in "
+				"all; read it from the files in {" DIRECTORY_COLUMN "}",
+				BYTES_ARG(input_table_excerpt(name)));
 		const uint32_t other = columns_find_variable(&header, name);
 
 		if (other <= stage->inputs->count) { /* an input, or DIRECTORY_COLUMN */

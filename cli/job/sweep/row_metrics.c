@@ -21,8 +21,7 @@ static void warn_once(const struct results_directory *d, const char *path,
 		[METRICS_REPEATED_KEY] = "gives no columns, as two of its values have one name",
 		[METRICS_TOO_LARGE] = "gives no columns, as it exceeds 64 KiB or 64 JSON files",
 		[METRICS_LONG_VALUE] = "has a value of more than 4 KiB, which the tables leave out",
-		[METRICS_NO_ROOM] =
-			"gives no columns, as metrics exceed 16 KiB a row or 64 MiB in all"};
+		[METRICS_NO_ROOM] = "gives no columns, as its metrics exceed 16 KiB"};
 	static bool has_warned[METRICS_OUTCOME_COUNT];
 
 	if (outcome == METRICS_READ || has_warned[outcome])
@@ -123,11 +122,11 @@ void row_metrics_read(struct results_directory *d, struct results_entry *entry,
 		buffer_fini(&sources[i].label);
 		buffer_fini(&sources[i].generic_label);
 	}
-	if (d->metrics_size + storage->len > METRICS_TOTAL_SIZE_MAX) {
-		warn_once(d, entry->name, METRICS_NO_ROOM);
-		buffer_fini(storage);
-	}
-	d->metrics_size += storage->len;
 	entry->metrics = buffer_bytes(storage);
+	if (storage->len > 0 && d->metrics_size + storage->len > METRICS_TOTAL_SIZE_MAX) {
+		buffer_fini(storage);
+		entry->metrics = METRICS_LEFT_OUT;
+	}
+	d->metrics_size += entry->metrics.len;
 	entry->has_metrics = true;
 }
