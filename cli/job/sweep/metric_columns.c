@@ -4,7 +4,6 @@
 #include <stdlib.h>
 
 #include "cli/format/csv.h"
-#include "cli/job/sweep/metric_label.h"
 #include "core/base/bytes_ops.h"
 #include "core/base/grow.h"
 #include "core/base/json_escape.h"
@@ -50,8 +49,7 @@ static void add_column(struct metric_columns *columns, struct column_identity co
 		return;
 	must_ok(id_map_add(&columns->positions, column.hash, columns->count));
 	if (column.is_of_file) {
-		buffer_must_append(&name, column.label.len > 0 ? column.label
-							       : BYTES(METRIC_DEFAULT_LABEL));
+		buffer_must_append(&name, column.label);
 		buffer_must_append(&name, BYTES(":"));
 	}
 	buffer_must_append(&name, column.key);

@@ -5,7 +5,6 @@
 #include "cli/job/sweep/metric_files.h"
 #include "cli/job/sweep/results_table.h"
 
-/* It borrows from the entries. */
 struct metric_columns {
 	struct metric_files files;
 	struct id_map positions; /* by the hash of the label and the key */

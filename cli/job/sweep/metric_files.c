@@ -3,14 +3,11 @@
 
 #include <stdlib.h>
 
-#include "core/base/bytes_ops.h"
 #include "core/base/grow.h"
 #include "core/base/must.h"
 
 struct file_group {
-	struct bytes first_label;
 	uint32_t file_count, last_row;
-	bool has_other_label;
 	bool is_ambiguous; /* a row has two of its files, or one label is in two groups */
 };
 
@@ -34,48 +31,17 @@ static void add_file(struct metric_files *files, struct metric_file file, uint32
 		position = files->count++;
 		must_ok(id_map_add(&files->by_generic_label, generic_key, position));
 		GROW(files->groups, files->capacity, files->count, 8);
-		files->groups[position] = (struct file_group){.first_label = file.label};
+		files->groups[position] = (struct file_group){0};
 	}
 	struct file_group *group = &files->groups[position];
 
 	if (group->file_count++ > 0 && group->last_row == row)
 		group->is_ambiguous = true;
 	group->last_row = row;
-	if (!bytes_equal(file.label, group->first_label))
-		group->has_other_label = true;
 	if (earlier == ID_MAP_NONE)
 		must_ok(id_map_add(&files->by_label, key, position));
 	else if (earlier != position)
 		group->is_ambiguous = files->groups[earlier].is_ambiguous = true;
-}
-
-static const struct file_group *group_of(const struct metric_files *files, struct metric_file file)
-{
-	return &files->groups[id_map_find(&files->by_generic_label, generic_key_of(file))];
-}
-
-static bool is_single(const struct metric_files *files, struct metric_file file)
-{
-	const struct file_group *group = group_of(files, file);
-
-	return file.generic_label.len > 0 && group->file_count == 1 && !group->is_ambiguous;
-}
-
-static bool each_row_has_one_single_file(const struct metric_files *files, struct bytes entries)
-{
-	uint32_t row_count = 0;
-
-	for (struct results_entry entry; results_index_next(&entries, &entry);) {
-		struct metric_list list = metrics_of_entry(&entry);
-		uint32_t file_count = 0, single_count = 0;
-
-		for (; metrics_next_file(&list); file_count++)
-			single_count += is_single(files, list.file);
-		if (file_count > 0 && single_count != 1)
-			return false;
-		row_count += single_count;
-	}
-	return row_count > 1;
 }
 
 void metric_files_init(struct metric_files *files, struct bytes entries)
@@ -88,7 +54,6 @@ void metric_files_init(struct metric_files *files, struct bytes entries)
 	for (struct bytes rest = entries; results_index_next(&rest, &entry);)
 		for (struct metric_list list = metrics_of_entry(&entry); metrics_next_file(&list);)
 			add_file(files, list.file, entry.index);
-	files->joins_single_files = each_row_has_one_single_file(files, entries);
 }
 
 void metric_files_fini(struct metric_files *files)
@@ -100,11 +65,9 @@ void metric_files_fini(struct metric_files *files)
 
 struct bytes metric_files_label(const struct metric_files *files, struct metric_file file)
 {
-	const struct file_group *group = group_of(files, file);
+	const uint32_t position = id_map_find(&files->by_generic_label, generic_key_of(file));
 
-	if (files->joins_single_files && is_single(files, file))
-		return BYTES("");
-	if (file.generic_label.len > 0 && group->has_other_label && !group->is_ambiguous)
-		return file.generic_label;
-	return file.label;
+	return file.generic_label.len == 0 || files->groups[position].is_ambiguous
+		       ? file.label
+		       : file.generic_label;
 }

@@ -6,7 +6,8 @@
 
 #include "core/base/bytes_ops.h"
 
-#define SEPARATORS "/._-"
+#define SEPARATORS    "/._-"
+#define DEFAULT_LABEL "json" /* if nothing is left of the path */
 
 static bool take_text(struct bytes *path, struct bytes text, struct buffer *kept)
 {
@@ -81,7 +82,7 @@ static void write_label(struct bytes text, struct buffer *out)
 		    !strchr(SEPARATORS, text.data[i - 1]))
 			buffer_must_append(out, bytes_of(text.data + i, 1));
 	if (out->len == 0)
-		buffer_must_append(out, BYTES(METRIC_DEFAULT_LABEL));
+		buffer_must_append(out, BYTES(DEFAULT_LABEL));
 }
 
 static bool is_named_in_full(const struct row_download_paths *downloads, struct bytes path)

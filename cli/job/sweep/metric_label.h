@@ -9,8 +9,7 @@
 
 #include "sched/job/arrays/columns.h"
 
-#define METRIC_FILE_SUFFIX   ".json"
-#define METRIC_DEFAULT_LABEL "json" /* if nothing is left of the path */
+#define METRIC_FILE_SUFFIX ".json"
 
 /* Starts zeroed, for a row of which they are not known. */
 struct row_download_paths {
