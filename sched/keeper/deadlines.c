@@ -1,5 +1,6 @@
 /* Enforces each attempt's timeout and the lease (invariants 2 and 4 of keeper.h). */
 #include "core/base/minmax.h"
+#include "core/base/must.h"
 #include "sched/keeper/internal.h"
 #include "sched/proto/end_reason.h"
 #include "sched/proto/messages/attempt_lease.h"
@@ -87,6 +88,19 @@ void slot_change_timeout(struct keeper *k, struct slot *slot, uint64_t timeout_m
 		slot->deadline_moved = k->any_deadline_moved = true;
 	slot->run_deadline_us = deadline_us;
 	slot_watch_deadline(k, slot);
+}
+
+void keeper_postpone_start(struct keeper *k, uint64_t token, uint64_t delay_us)
+{
+	must(token < k->slot_capacity);
+	struct slot *slot = &k->slots[token];
+
+	slot->started_us += delay_us;
+	slot->result.started_wall_us += delay_us;
+	if (slot->run_deadline_us == UINT64_MAX)
+		return;
+	slot->run_deadline_us += delay_us;
+	slot->deadline_moved = slot->reads_deadline;
 }
 
 bool keeper_take_moved_deadline(struct keeper *k, struct moved_deadline *out)

@@ -20,9 +20,9 @@
  *     to stay unpacked. */
 #pragma once
 
-#include "core/base/gpu_list.h"
 #include <stdint.h>
 
+#include "core/base/gpu_list.h"
 #include "core/machine/event.h"
 #include "core/machine/outbox.h"
 #include "sched/proto/end_reason.h"
@@ -61,6 +61,10 @@ void keeper_close(struct keeper *k);
 void keeper_step(struct keeper *k, const struct event *event, struct outbox *outbox);
 /* When the keeper next needs EVENT_WAKE, or UINT64_MAX. */
 uint64_t keeper_deadline_us(const struct keeper *k);
+
+/* The driver has held a spawn back for this long, which does not count as the attempt's time. Call it before
+ * the step with the spawn's EVENT_SPAWNED. */
+void keeper_postpone_start(struct keeper *k, uint64_t token, uint64_t delay_us);
 
 /* The attempt's command has ended by itself, but its supervisor is still saving or cleaning up. Tells
  * the agent. */

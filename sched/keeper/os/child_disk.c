@@ -340,6 +340,7 @@ static void submit_delayed_spawns(struct children *c, uint64_t now_us)
 			watch->delayed[kept++] = spawn;
 			continue;
 		}
+		spawn.child->delay_us = now_us - min_u64(spawn.since_us, now_us);
 		spawn_pool_submit(c->spawn_pool, spawn.request, spawn.child, now_us);
 		free(spawn.request);
 	}
@@ -378,6 +379,7 @@ bool children_delay_spawn(struct children *c, struct child *child,
 	watch->delayed[watch->delayed_count++] = (struct delayed_spawn){
 		.child = child,
 		.request = spawn_request_copy(request),
+		.since_us = now_us,
 		.until_us = now_us + min_u64(left_us / 2, SPAWN_DELAY_MAX_US)};
 	submit_delayed_spawns(c, now_us);
 	return true;

@@ -352,7 +352,7 @@ static const char *give_up_packer(struct children *c, const struct child *child)
 	return child_keep_unpacked_files(c, child);
 }
 
-bool children_next_spawned(struct children *c, struct event *out)
+bool children_next_spawned(struct children *c, struct event *out, uint64_t *delay_us)
 {
 	const struct launch_result *result = &c->launched;
 	void *context;
@@ -362,6 +362,7 @@ bool children_next_spawned(struct children *c, struct event *out)
 	struct child *child = context;
 	sandbox_release(child->sandbox); /* a packer's child has one already */
 	child->sandbox = result->sandbox;
+	*delay_us = child->is_packer ? 0 : child->delay_us;
 	out->kind = EVENT_SPAWNED;
 	out->spawned.token = child->token;
 	out->spawned.pid = result->pid;

@@ -10,9 +10,9 @@
  * exited, or until SIGKILL. */
 #pragma once
 
-#include "core/base/gpu_list.h"
 #include <stdint.h>
 
+#include "core/base/gpu_list.h"
 #include "core/config/job_rlimits.h"
 #include "core/machine/event.h"
 #include "core/machine/outbox.h"
@@ -47,8 +47,8 @@ struct closed_gpus children_test_gpus(struct children *c, const char *data_dir);
 /* Spawn a child asynchronously. An exec failure is also written to the job's stderr file. */
 void children_spawn(struct children *c, const struct spawn_request *spawn, uint64_t now_us);
 /* Fill `out` with the EVENT_SPAWNED of a finished spawn, successful or not. The caller sets
- * `out->now_us`. False if none is ready. */
-bool children_next_spawned(struct children *c, struct event *out);
+ * `out->now_us`. `*delay_us` is how long it has waited for the survey of its cache. False if none is ready. */
+bool children_next_spawned(struct children *c, struct event *out, uint64_t *delay_us);
 /* Delay until children_next_spawned() should be called again; -1 if no spawn is pending. */
 int children_poll_timeout_ms(const struct children *c, uint64_t now_us);
 /* Whether the child is a supervisor whose command has ended by itself. */

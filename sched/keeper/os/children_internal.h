@@ -76,6 +76,7 @@ struct child {
 	enum child_phase phase;
 	uint64_t started_us;
 	uint64_t spawned_wall_us; /* by the coarse clock */
+	uint64_t delay_us;        /* of its start, by the survey of its cache */
 	/* "" unless the keeper has made it for this attempt. */
 	char private_workdir[KEEPER_TEXT_MAX];
 	struct output_pump pump;
@@ -156,7 +157,7 @@ struct watched_cache {
 struct delayed_spawn {
 	struct child *child;
 	struct spawn_request *request; /* owned */
-	uint64_t until_us;
+	uint64_t since_us, until_us;
 };
 
 struct disk_watch {

@@ -172,7 +172,9 @@ static void collect_spawned(struct keeper_daemon *d)
 {
 	struct event event = make_event(EVENT_SPAWNED);
 
-	while (children_next_spawned(d->children, &event)) {
+	for (uint64_t delay_us; children_next_spawned(d->children, &event, &delay_us);) {
+		if (delay_us > 0)
+			keeper_postpone_start(d->keeper, event.spawned.token, delay_us);
 		dispatch(d, &event);
 		event = make_event(EVENT_SPAWNED);
 	}
