@@ -11,6 +11,7 @@
 #include "cli/base/fail.h"
 #include "cli/base/retry.h"
 #include "cli/client/arguments.h"
+#include "cli/store_copy/backup_prefetch.h"
 #include "core/base/must.h"
 #include "core/os/fd.h"
 #include "sched/api/backup_appender.h"
@@ -26,6 +27,7 @@ struct file_download {
 	FILE *file;
 	const char *path;
 	struct backup_appender *appender;
+	struct backup_prefetch *prefetch;
 	struct buffer records;
 	struct kv *missing; /* by the text of a blob's id */
 	uint32_t gap_count; /* of the lines that name one of those */
@@ -106,6 +108,7 @@ static int add_all_blobs(struct file_download *d, struct left_out_files *left_ou
 	while (code == EXIT_OK) {
 		switch (backup_appender_next(d->appender)) {
 		case APPEND_READ:
+			backup_prefetch_next(d->prefetch);
 			code = copy_chunk(d);
 			break;
 		case APPEND_DISCARD:
@@ -135,8 +138,11 @@ int backup_files_append(struct client *c, struct bytes list, const uint8_t key[B
 				  .appender = backup_appender_open(list, key, BACKUP_TO_FILE),
 				  .records = BUFFER_INIT(FRAME_MAX),
 				  .missing = kv_open(SIZE_MAX / 2)};
+
+	d.prefetch = backup_prefetch_open(c, d.appender);
 	const int code = add_all_blobs(&d, left_out);
 
+	backup_prefetch_close(d.prefetch);
 	backup_appender_close(d.appender);
 	buffer_fini(&d.records);
 	kv_close(d.missing);

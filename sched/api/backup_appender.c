@@ -22,6 +22,12 @@ uint32_t backup_read_patience_ms(const struct blob_id *id)
 	return (uint32_t)min_u64(PATIENCE_MS + id->size / PATIENCE_BYTES_PER_MS, INT32_MAX);
 }
 
+struct blob_request backup_read_request(const struct blob_id *id, uint64_t offset)
+{
+	return (struct blob_request){
+		.id = *id, .offset = offset, .knows_heads = blob_parts_have_heads(id)};
+}
+
 struct backup_appender *backup_appender_open(struct bytes list, const uint8_t key[BACKUP_KEY_LEN],
 					     enum backup_output output)
 {
@@ -56,6 +62,11 @@ static enum blob_outcome find_outcome(const struct backup_appender *a, const str
 	return value.data[0];
 }
 
+bool backup_appender_will_read(const struct backup_appender *a, const struct blob_id *id)
+{
+	return find_outcome(a, id) == OUTCOME_UNKNOWN;
+}
+
 static void set_outcome(struct backup_appender *a, const struct blob_id *id,
 			enum blob_outcome outcome)
 {
@@ -70,7 +81,7 @@ static void begin_read(struct backup_appender *a, struct blob_id id, bool is_che
 	a->is_checking = a->checks_first && !is_checked && id.size > FILE_CHUNK_MAX;
 	a->was_refused = false;
 	a->written_size = 0;
-	a->request = (struct blob_request){.id = id, .knows_heads = blob_parts_have_heads(&id)};
+	a->request = backup_read_request(&id, 0);
 	a->cipher_before_blob = a->cipher;
 	if (id.parts_size > 0)
 		buffer_clear(&a->root);
@@ -104,7 +115,7 @@ static enum err begin_line(struct backup_appender *a)
 	a->has_line = true;
 	a->parts = (struct blob_parts){0};
 	a->next_part = 0;
-	if (a->line.place != BACKUP_ON_WORKER && find_outcome(a, &a->line.id) == OUTCOME_UNKNOWN)
+	if (a->line.place != BACKUP_ON_WORKER && backup_appender_will_read(a, &a->line.id))
 		begin_blob(a, a->line.id);
 	return OK;
 }

@@ -14,6 +14,7 @@
 
 /* How long to repeat a request: for an election, and for a director that has to fetch the blob. */
 uint32_t backup_read_patience_ms(const struct blob_id *id);
+struct blob_request backup_read_request(const struct blob_id *id, uint64_t offset);
 
 struct backup_appender {
 	struct blob_hash hash;
@@ -56,6 +57,8 @@ enum append_step {
 };
 
 enum append_step backup_appender_next(struct backup_appender *a);
+/* A blob that several lines or roots name is read only the first time. */
+bool backup_appender_will_read(const struct backup_appender *a, const struct blob_id *id);
 /* Append any records for the response to `out`; they fit in a frame. Fails with ERR_MALFORMED. */
 MUST_USE enum err backup_appender_take(struct backup_appender *a, struct bytes chunk,
 				       struct buffer *out);
