@@ -146,7 +146,7 @@ STATUS = [
     Case("witan metrics", shows="^witan_"),
     Case("witan director", shows="s1"),
     Case("witan store", shows="s1"),
-    Case("witan store backup backup", leaves="backup"),
+    Case("witan store backup backup", given="$jobs_with_uploads", leaves="backup"),
     Case("witan node drains", given="$drained_worker", shows="w1"),
     Case("witan event deploy $name"),
     Case("witan query ping", given="$workers", shows="w1"),

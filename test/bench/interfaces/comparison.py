@@ -7,7 +7,6 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from case import Case, Cost
-from cases import CASES
 
 ROOT = Path(__file__).resolve().parents[3]
 FACTOR = 10
@@ -72,7 +71,7 @@ def measure_size(binary: Path, cases: list[Case], lab: str, size: int, seed: int
     results.write_text("")
     packages = [tree / "cli/python" for tree in (*binary.parents, ROOT) if (tree / "cli/python").is_dir()]
     request = {"lab": f"{lab}-{size}", "size": size, "seed": seed, "python_package": str(packages[0]),
-               "cases": [CASES.index(case) for case in cases], "results": str(results),
+               "cases": [case.line for case in cases], "results": str(results),
                "smaller": {line: vars(cost) for line, cost in smaller.items()}}
     request_file = results.with_suffix(".request")
     request_file.write_text(json.dumps(request))

@@ -94,6 +94,14 @@ class JobObjects(BasicObjects):
         return [f"--after={job}" for job in self.queued_jobs]
 
     @sized
+    def jobs_with_uploads(self) -> list[str]:
+        def submit(word: str) -> str:
+            self.write(word, word)
+            return str(self.bed.scheduler.submit(f"--name={self.name}", "--on=disk=tape", f"--upload={word}", "--",
+                                                 "true", cwd=self.home))
+        return [submit(word) for word in self.words]
+
+    @sized
     def queued_array(self) -> str:
         return self.queued(array={"first": 1, "last": 50 * self.size})[0]
 

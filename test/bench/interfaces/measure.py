@@ -87,7 +87,9 @@ class Run:
         while process.poll() is None:
             if time.monotonic() > deadline:
                 os.killpg(process.pid, signal.SIGKILL)
-            elif self.case.is_endless and not was_interrupted and self.wanted.search(self.output()):
+                process.wait()
+                raise CaseFailure(f"it has not ended in {TIMEOUT_S} s: {self.output()[-600:]}")
+            if self.case.is_endless and not was_interrupted and self.wanted.search(self.output()):
                 os.killpg(process.pid, signal.SIGINT)
                 was_interrupted = True
             await asyncio.sleep(0.01)

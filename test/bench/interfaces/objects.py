@@ -11,6 +11,7 @@ from pathlib import Path
 from typing import Any
 
 import cluster
+import relay
 from testbed import PASSWORD, Testbed
 
 numbers = itertools.count(1)
@@ -96,9 +97,10 @@ class BasicObjects:
         return Path("tree")
 
     @sized
-    def archive(self) -> Path:
-        cluster.run("tar", "-cf", self.home / "tree.tar", self.tree, cwd=self.directory)
-        return self.home / "tree.tar"
+    def content(self) -> Path:
+        """For one request."""
+        (self.home / "content").write_bytes(self.bed.random.randbytes(min(8000 * self.bed.size, 2_000_000)))
+        return self.home / "content"
 
     @sized
     def job_text(self) -> str:
@@ -156,7 +158,7 @@ class BasicObjects:
         cluster.run(self.bed.lab.binary, "login", self.user, "--password-stdin", f"--address={self.bed.scheduler.ip}",
                     f"--ca-file={self.bed.ca_file}", input=PASSWORD, env={"HOME": str(self.home)})
         logins = self.home / ".config/witan/logins"
-        logins.write_text(logins.read_text().replace(f"{self.bed.scheduler.ip}:8080", "localhost:9001"))
+        logins.write_text(logins.read_text().replace(f"{self.bed.scheduler.ip}:8080", f"localhost:{relay.PORT}"))
         return self.name
 
     @cached_property

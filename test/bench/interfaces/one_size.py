@@ -7,6 +7,7 @@ import dataclasses
 import json
 import os
 import shutil
+import signal
 import sys
 import time
 from pathlib import Path
@@ -62,10 +63,11 @@ def main() -> None:
     request = json.loads(Path(sys.argv[2]).read_text())
     if not shutil.which("time"):
         cluster.skip("GNU time is not installed")
-    selected = [CASES[index] for index in request["cases"]]
+    selected = [case for case in CASES if case.line in request["cases"]]
     if any("etcd" in case.line for case in selected):
         databases.etcd_program()  # a download must come before the namespaces
     lab = cluster.begin(request["lab"])
+    signal.signal(signal.SIGINT, signal.default_int_handler)  # a shell's & ignores it, also for the endless cases
     hide_installation(lab)
     everything = counters.begin()
     bed = Testbed(lab, request["size"], request["seed"], Path(request["python_package"]))
