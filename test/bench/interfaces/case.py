@@ -32,7 +32,8 @@ class Case:
     leaves: str = ""  # a file that it must write
     code: int = 0
     is_endless: bool = False  # it gets SIGINT once the output matches
-    runs_jobs: bool = False  # each job that starts or ends has its own syncs
+    syncs_grow: bool = False  # by design, as each job that runs has its own
+    fetches_files: bool = False  # up to 64 are synced one by one, and more together
     polls: bool = False  # it asks until something has happened, so its round trips depend on time
 
 

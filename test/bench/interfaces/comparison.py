@@ -15,6 +15,7 @@ COUNTS = "round_trips", "syncs"
 NOISE = {"round_trips": 4, "syncs": 12, "client_cpu_ms": 15, "nodes_cpu_ms": 25, "client_peak_mib": 3,
          "nodes_rise_mib": 6}
 BYTES_PER_ROUND_TRIP = 64 << 10  # a long answer comes in pages
+SEPARATE_SYNCS_MAX = 64  # PENDING_SYNCS_MAX
 SHORT_ANSWER_BYTES = 200
 
 
@@ -51,8 +52,8 @@ class Comparison:
         small = float(getattr(self.small, metric))
         if metric == "round_trips":
             return small + NOISE[metric] + self.large.answer_bytes / BYTES_PER_ROUND_TRIP
-        if metric == "syncs" and not self.case.runs_jobs:
-            return small + NOISE[metric]
+        if metric == "syncs" and not self.case.syncs_grow:
+            return small + NOISE[metric] + (SEPARATE_SYNCS_MAX if self.case.fetches_files else 0)
         return 1.2 * small * self.growth_of_work() + NOISE[metric]
 
     def gaps(self) -> Iterator[Gap]:

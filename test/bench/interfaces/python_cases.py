@@ -32,7 +32,7 @@ CASES = [
     call("Job.follow: list(client.job('$job_with_log').follow())", shows="last line"),
     call("Job.follow: list(client.job('$ended_array').follow())", shows="element $size"),
     call("Job.fetch: client.job('$job_with_files').fetch()", leaves="out/$size"),
-    call("Job.fetch: client.job('$ended_array').fetch()", leaves="$size.out"),
+    call("Job.fetch: client.job('$ended_array').fetch()", leaves="$size.out", fetches_files=True),
     call("Job.read: client.job('$job_with_files').read('out/1')", shows="1"),
     call("Job.delete_results: client.job('$ended_array').delete_results()"),
     call("Executor: Executor(client=client, upload='$tree').submit(abs, -7).result()", shows="^7"),

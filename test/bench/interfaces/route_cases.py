@@ -21,7 +21,7 @@ JOBS = [
     route('POST /v1/jobs {"name": "$name", "command": ["true"], "after": $queued_jobs_json}'),
     route('POST /v1/jobs/plan {"command": ["true"]}', shows="w1"),
     route("POST /v1/jobs/cancel?name=$name&limit=1000", given="$queued_jobs", shows=r'"changed":\["'),
-    route("POST /v1/jobs/retry?name=$name&limit=1000", given="$failed_jobs", shows=r'"changed":\["', runs_jobs=True),
+    route("POST /v1/jobs/retry?name=$name&limit=1000", given="$failed_jobs", shows=r'"changed":\["', syncs_grow=True),
     route("GET /v1/jobs/$queued_job", shows="$name"),
     route("GET /v1/jobs/$ended_array", shows="$name"),
     route('PATCH /v1/jobs/$queued_job {"priority": 3}'),

@@ -15,6 +15,7 @@ from cluster import wait_for
 WAITING_JOBS, ENDED_JOBS = 50, 25  # for each unit of the size
 SIZE_PER_WORKER = 20
 WINDOWS_MAX = 60
+CURL_CANNOT_VERIFY = 60
 PASSWORD = "an example password"
 FAR_FUTURE = "2099-01-01T00:00:00Z"
 Json = dict[str, Any]
@@ -122,6 +123,8 @@ class Testbed:
         if not self.is_secure:
             if "shared" in self.scheduler.witan("keys").stdout.splitlines()[0]:
                 self.scheduler.witan("secure", "--yes")
+            wait_for("the new certificate", lambda: cluster.run(
+                "curl", "--cacert", self.ca_file, f"{self.scheduler.url}/healthz", code=CURL_CANNOT_VERIFY))
             self.connect("secure-admin")
             for _ in range(self.size):
                 self.call("POST", "/v1/invites", {"role": self.random.choice(["worker", "member"])})
