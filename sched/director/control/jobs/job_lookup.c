@@ -248,6 +248,27 @@ static void refuse_unknown_prefix(struct director *d, const char *text,
 				text, id_text(named.newest[0].id).s);
 }
 
+/* A name such as `db` starts some job's id by chance. A short id may be the name of another job on purpose. */
+static bool refuse_if_also_name(struct director *d, const char *text, const struct job_entry *entry,
+				const struct reply_target *reply)
+{
+	char reason[REASON_TEXT_MAX];
+
+	if (strlen(text) >= SHORT_ID_LEN)
+		return false;
+	const struct owner owner = owner_of_caller(d->map, &reply->caller);
+	const struct job_matches named = job_names_find(d, &owner, text);
+
+	if (named.count == 0 || (named.count == 1 && id_equal(named.newest[0].id, entry->id)))
+		return false;
+	snprintf(reason, sizeof(reason),
+		 "%.7s is ambiguous: write %.8s for your latest job of that name, or %.8s for the "
+		 "job whose id starts with it",
+		 text, id_text(named.newest[0].id).s, id_text(entry->id).s);
+	reply_refuse(d, reply, EXIT_USAGE, reason);
+	return true;
+}
+
 static struct job_entry *find_by_prefix(struct director *d, const char *text,
 					const struct prefix_matches *matches,
 					const struct reply_target *reply)
@@ -264,7 +285,7 @@ static struct job_entry *find_by_prefix(struct director *d, const char *text,
 
 	if (!entry)
 		refuse_unknown_prefix(d, text, reply);
-	return entry;
+	return entry && !refuse_if_also_name(d, text, entry, reply) ? entry : NULL;
 }
 
 static void refuse_ambiguous(struct director *d, const char *text, uint32_t number,

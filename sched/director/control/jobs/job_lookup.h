@@ -5,6 +5,8 @@
  * output shortens ids to that length. Fewer are refused if they start the id of a job and are, or
  * once were, the number of another.
  *
+ * A prefix that is shorter than that is also refused if it is the name of another job of the caller's.
+ *
  * Elements can be many, and listings leave them out by default, so their own ids match only
  * prefixes of eight or more characters. */
 #pragma once
