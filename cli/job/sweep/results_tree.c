@@ -152,12 +152,32 @@ static bool is_waiting(const struct results_directory *d, const struct results_e
 	return name_exists_at(d->fd, results_path(entry->name, name).s);
 }
 
-static int deliver_file(struct results_directory *d, const struct results_entry *entry,
-			const char *name)
+/* Deletes the row's file if the tree has its content already, as after `job fetch --to`. Keeps errno. */
+static bool drop_if_delivered(const struct results_directory *d, const struct results_entry *entry,
+			      const struct tree_file *file)
 {
+	const int error = errno;
+	const char *last = basename(file->name);
+	AUTO_FD parent = open_parent(d->fd, TREE, file->name, directory_open);
+	struct stat st;
+	struct id hash;
+	const bool is_delivered = parent >= 0 &&
+				  fstatat(parent, last, &st, AT_SYMLINK_NOFOLLOW) == 0 &&
+				  (S_ISREG(st.st_mode) || S_ISLNK(st.st_mode)) &&
+				  hash_file(parent, last, &hash) && id_equal(hash, file->hash);
+
+	errno = error;
+	return is_delivered && unlinkat(d->fd, results_path(entry->name, file->name).s, 0) == 0;
+}
+
+static int deliver_file(struct results_directory *d, const struct results_entry *entry,
+			const struct tree_file *file)
+{
+	const char *name = file->name;
 	const bool is_reserved = text_has_prefix(name, RESULTS_TREE_STATE);
 
-	if (!is_reserved && move_file(d->fd, entry->name, TREE, name)) {
+	if (!is_reserved && (move_file(d->fd, entry->name, TREE, name) ||
+			     (errno == EEXIST && drop_if_delivered(d, entry, file)))) {
 		remove_empty_parents(d->fd, entry->name, name);
 		return EXIT_OK;
 	}
@@ -209,7 +229,7 @@ int results_tree_deliver(struct results_directory *d, struct bytes entries)
 		while (code == EXIT_OK && tree_files_next(&entry.tree_files, &file))
 			if (claim_name(d, &rows_by_name, file.name, entry.index) && has_directory &&
 			    is_waiting(d, &entry, file.name))
-				code = deliver_file(d, &entry, file.name);
+				code = deliver_file(d, &entry, &file);
 	}
 	id_map_fini(&rows_by_name);
 	return code;
