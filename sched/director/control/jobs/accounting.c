@@ -138,6 +138,13 @@ static bool was_taken(const struct job_entry *entry, const struct attempt_report
 	return report->end_reason != END_REASON_DRAINED_UNSTARTED;
 }
 
+/* It has the image or the directory, but the job could not start its other tasks. */
+static bool was_only_ready(const struct attempt_report *report)
+{
+	return (report->attempt.step & ATTEMPT_RESOLVES_IMAGE) && report->code == 0 &&
+	       report->signal == 0;
+}
+
 static enum attempt_cause cause_of(const struct job_entry *entry,
 				   const struct attempt_report *report)
 {
@@ -149,6 +156,8 @@ static enum attempt_cause cause_of(const struct job_entry *entry,
 		return ATTEMPT_PREEMPTED;
 	if (end_reason_is_drained(report->end_reason))
 		return ATTEMPT_DRAINED;
+	if (was_only_ready(report))
+		return ATTEMPT_ABORTED;
 	if (report->code == 0 && report->signal == 0)
 		return ATTEMPT_SUCCEEDED;
 	if (entry->state == JOB_ABORTING && !job_entry_is_preempted(entry))
@@ -171,14 +180,14 @@ static struct past_attempt describe_attempt(const struct director *d, const stru
 {
 	const uint64_t end_us = now_us(d);
 	const uint64_t first_us = MIN(entry->assigned_us, end_us);
-	struct past_attempt attempt = {
-		.number = entry->attempt,
-		.step = entry->step,
-		.worker = entry->worker_id,
-		.started_us = first_us,
-		.ended_us = end_us,
-		.cause = cause_of(entry, report),
-		.exit_code = report && report->kind == REPORT_ENDED ? report->code : -1};
+	const bool has_code = report && report->kind == REPORT_ENDED && !was_only_ready(report);
+	struct past_attempt attempt = {.number = entry->attempt,
+				       .step = entry->step,
+				       .worker = entry->worker_id,
+				       .started_us = first_us,
+				       .ended_us = end_us,
+				       .cause = cause_of(entry, report),
+				       .exit_code = has_code ? report->code : -1};
 
 	if (!has_times(report))
 		return attempt;
