@@ -45,8 +45,8 @@ static int handle_interrupt(struct command_context *ctx, struct id job, bool may
 		fprintf(stderr, "witan: job %.8s is cancelled\n", id_text(job).s);
 	else if (may_have_files)
 		fail(EXIT_OK,
-		     "job %.8s is cancelled; `witan job fetch %.8s` downloads the files of the "
-		     "elements that have finished",
+		     "job %.8s is cancelled; once it has ended, `witan job fetch %.8s` downloads "
+		     "the files of the elements that have finished",
 		     id_text(job).s, id_text(job).s);
 	download_stage_mention(job);
 	gather_mention(ctx->line, job);

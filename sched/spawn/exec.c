@@ -437,7 +437,11 @@ static struct launch_result child_failure(const struct launch_plan *plan)
 	if (status->stage == STAGE_CHDIR && status->errnum == ENOENT && plan->sandbox != NULL)
 		snprintf(result.error.text, sizeof(result.error.text),
 			 "chdir %.32s: " SANDBOX_VIEW_TEXT, plan->directory);
-	if (result.err == ERR_NOT_FOUND && is_in_workdir(plan->spawn))
+	if (result.err == ERR_NOT_FOUND && plan->spawn->here.len > 0)
+		snprintf(result.reason, sizeof(result.reason),
+			 "could not be executed: No such file or directory; check its name, and "
+			 "that the worker has it at the same path");
+	else if (result.err == ERR_NOT_FOUND && is_in_workdir(plan->spawn))
 		snprintf(result.reason, sizeof(result.reason),
 			 "could not be executed: No such file or directory; to send local files "
 			 "with the job, use --upload");

@@ -2,6 +2,7 @@
 #include "cli/job/sweep/results_rows.h"
 
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "cli/base/fail.h"
@@ -9,6 +10,7 @@
 #include "cli/job/sweep/finished_results.h"
 #include "cli/job/sweep/metric_columns.h"
 #include "core/base/bytes_ops.h"
+#include "core/base/suggest.h"
 #include "core/base/text.h"
 #include "sched/job/arrays/placeholder_check.h"
 #include "sched/proto/files/results_markers.h"
@@ -94,6 +96,19 @@ static struct bytes split_label(struct bytes name, struct bytes *key)
 	return memchr(name.data, ':', name.len) ? bytes_split(name, ':', key) : BYTES("");
 }
 
+/* `first` may be NULL. */
+static const char *closer_name(struct bytes name, const char *first, const char *second)
+{
+	char word[128];
+
+	if (!first)
+		return second;
+	snprintf(word, sizeof(word), "%.*s", BYTES_ARG(name));
+	const char *closest = suggest_closest(word, (const char *const[]){first, second, NULL});
+
+	return closest ? closest : first;
+}
+
 /* If `name` is LABEL:KEY and no metric, a metric with the same label or key. Otherwise NULL. */
 static const char *find_meant_metric(const struct metric_columns *metrics, struct bytes name)
 {
@@ -110,7 +125,7 @@ static const char *find_meant_metric(const struct metric_columns *metrics, struc
 			return NULL;
 		if (bytes_equal(split_label(other, &other_key), label) ||
 		    bytes_equal(other_key, key))
-			meant = metrics->names[i];
+			meant = closer_name(name, meant, metrics->names[i]);
 	}
 	return meant;
 }
