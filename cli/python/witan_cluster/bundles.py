@@ -6,6 +6,7 @@ would without bundles, however its global variables change.
 """
 from __future__ import annotations
 
+import hashlib
 import posixpath
 import tarfile
 from dataclasses import dataclass, field
@@ -22,6 +23,11 @@ FUNCTIONS_MAX = 64
 class Bundle:
     upload_id: str = ""  # empty if there is no bundle
     sizes: pieces.Sizes = field(default_factory=dict)
+    path: str = ""  # of the pieces, in the upload
+
+    def encode(self, payload: pieces.Payload) -> list[bytes]:
+        """The input of a job with this upload."""
+        return [f"{self.path}\n".encode(), *payload.encode(self.sizes)]
 
 
 def would_be_saved(patterns: Iterable[str]) -> bool:
@@ -40,10 +46,11 @@ class Bundles:
 
     def _upload(self, payload: pieces.Payload) -> Bundle:
         content = payload.encode_pieces()
-        entry = tarfile.TarInfo(f"{runner.DIRECTORY}/{runner.PIECES_FILE}")
+        # The name depends on the pieces, because an executor within a job may upload that job's own.
+        entry = tarfile.TarInfo(f"{runner.DIRECTORY}/pieces-{hashlib.sha256(content[0]).hexdigest()}")
         entry.size = sum(map(len, content))
         parts = [entry.tobuf(), *content, bytes(-entry.size % tarfile.BLOCKSIZE), self._archive]
-        return Bundle(files.upload(self._transport, pieces.open_parts(parts)), payload.sizes())
+        return Bundle(files.upload(self._transport, pieces.open_parts(parts)), payload.sizes(), entry.name)
 
     def choose(self, payload: pieces.Payload) -> Bundle:
         sizes = payload.sizes()

@@ -197,11 +197,11 @@ class Executor(concurrent.futures.Executor):
                 with self._archive_lock:
                     bundle = self._bundles.choose(payload)
             if bundle.upload_id:
-                return self._submit_with(bundle.upload_id, payload.encode(bundle.sizes))
+                return self._submit_with(bundle.upload_id, bundle.encode(payload))
         except ApiError:  # the cluster has evicted the bundle, or has no room for it
             with self._archive_lock:
                 self._bundles.forget(bundle)
-        return self._submit_job(payload.encode())
+        return self._submit_job(Bundle().encode(payload))
 
     def _run(self, task: Task) -> None:
         future = task.future

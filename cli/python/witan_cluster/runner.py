@@ -1,4 +1,5 @@
 """The program that an Executor runs on a worker: `runner.py VERSION`, with a function and its calls on stdin.
+They follow a line with the path of the bundle's pieces, which is empty if the upload is no bundle.
 
 With the further argument `reuse`, stdin has a random marker and then requests. Outcomes share stdout with what the
 functions print, as frames: the marker, a length of two bytes, and data. A short frame ends an outcome.
@@ -16,7 +17,6 @@ from types import ModuleType
 
 DIRECTORY = ".witan-python"
 CALLS_MODULE = "witan_calls"  # calls.py, under a name that hides none of the user's modules
-PIECES_FILE = "pieces"  # in DIRECTORY, if the upload is a bundle
 RESULT_FILE = ".witan-outcomes"
 VERSION = "%s %d.%d" % (sys.implementation.name, *sys.version_info[:2])
 EXIT_WRONG_VERSION = 86
@@ -80,8 +80,10 @@ def log_exception(calls: ModuleType, outcome: bytes) -> None:
 
 
 def read_bundle(calls: ModuleType) -> None:
-    with suppress(FileNotFoundError), open(os.path.join(DIRECTORY, PIECES_FILE), "rb") as source:
-        calls.pieces.receive(source)
+    path = sys.stdin.buffer.readline().strip()
+    if path:
+        with open(path, "rb") as source:
+            calls.pieces.receive(source)
 
 
 def main() -> None:
