@@ -1,6 +1,6 @@
 /* Bodies above HTTP_BODY_MAX, which only a table may fill.
  *
- * The server reads one only after the token has been verified, and only one at a time. Decoding it takes
+ * The server reads one only after the token has been verified, and within HTTP_LARGE_BUDGET. Decoding it takes
  * seconds, so that is done on another thread. */
 #pragma once
 

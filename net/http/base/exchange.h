@@ -79,7 +79,7 @@ json_t *exchange_parse_body(const struct exchange *x, size_t flags, char problem
 /* The same, but responds with the error. */
 json_t *exchange_json_body(struct exchange *x, size_t flags);
 /* Free the state, read the pending body, and run the handler again. Responds with an error instead
- * if another request has a large body. */
+ * if there is no room beside the large bodies of other requests. */
 void exchange_receive_body(struct exchange *x);
 
 /* Allocate `x->state`, zeroed, once. When the exchange ends, `fini` (if not NULL) is called and the

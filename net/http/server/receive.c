@@ -101,6 +101,7 @@ static bool accept_headers(struct request *r)
 		return refuse(r, 413, "too_large",
 			      "the body is larger than 130 MiB; a job's table may have 64 MiB, and "
 			      "/v1/uploads takes other content in parts");
+	r->content_length = (size_t)size;
 	r->exchange.is_body_pending = size > HTTP_BODY_MAX;
 	connection_enter(r->connection, CONNECTION_RECEIVING);
 	return true;
@@ -121,7 +122,7 @@ static bool accept_body(struct request *r, struct bytes data)
 {
 	size_t capacity = r->body.capacity;
 
-	if (r->server->large_request == r)
+	if (r->has_large_body)
 		return accept_large_body(r, data);
 	if (r->body.len + data.len > HTTP_SMALL_BODY &&
 	    r->server->upload_bytes > HTTP_UPLOAD_BUDGET)
@@ -165,7 +166,7 @@ enum MHD_Result receive_request(void *server, struct MHD_Connection *mhd, const 
 		if (!r->exchange.is_body_pending)
 			return MHD_YES;
 	}
-	const bool is_just_admitted = r->server->large_request == r && r->body.len == 0;
+	const bool is_just_admitted = r->has_large_body && r->body.len == 0;
 
 	if (part.len > 0 || is_just_admitted)
 		return accept_body(r, part) ? MHD_YES : MHD_NO;

@@ -64,10 +64,12 @@ static void release(struct request *r)
 		MHD_destroy_response(r->response);
 	set_response_bytes(r, 0);
 	r->server->streams -= r->is_stream;
-	if (r->server->large_request == r)
-		r->server->large_request = NULL;
-	else
+	if (r->has_large_body) {
+		r->server->large_bodies--;
+		r->server->large_bytes -= r->content_length;
+	} else {
 		r->server->upload_bytes -= r->body.capacity;
+	}
 	buffer_fini(&r->body);
 	buffer_fini(&r->extra_headers);
 	buffer_fini(&r->output);
@@ -161,15 +163,19 @@ static bool offload(struct exchange *x, void (*work)(void *state), exchange_fn *
 static void receive_body(struct exchange *x)
 {
 	struct request *r = request_of(x);
+	struct server *server = r->server;
 
-	if (r->server->large_request) {
+	if (server->large_bodies == HTTP_LARGE_BODIES_MAX ||
+	    server->large_bytes + r->content_length > HTTP_LARGE_BUDGET) {
 		exchange_fail(x, 429, "rate_limited",
-			      "another request with a large table is in progress; try again");
+			      "too many requests with large tables are in progress; try again");
 		return;
 	}
-	r->server->large_request = r;
+	server->large_bodies++;
+	server->large_bytes += r->content_length;
+	r->has_large_body = true;
 	x->is_body_pending = false;
-	buffer_init(&r->body, HTTP_LARGE_BODY_MAX);
+	buffer_init(&r->body, r->content_length);
 	connection_resume(r->connection);
 }
 

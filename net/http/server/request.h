@@ -16,6 +16,8 @@ struct request {
 	struct addr_text client;
 	struct http_field fields[HTTP_FIELDS_MAX]; /* the query, then the headers */
 	struct buffer body;
+	size_t content_length; /* 0 without that header */
+	bool has_large_body;   /* it has been admitted, and counts towards HTTP_LARGE_BUDGET */
 
 	struct agent_calls calls;
 	uv_timer_t timer;

@@ -19,9 +19,8 @@ struct server {
 	bool stopping; /* set to stop the loop once the finished responses are sent */
 
 	/* Usage, to compare with net/http/base/limits.h. */
-	size_t upload_bytes, response_bytes;
-	uint32_t streams, offloads;
-	struct request *large_request; /* the one whose body may exceed HTTP_BODY_MAX, or NULL */
+	size_t upload_bytes, large_bytes, response_bytes;
+	uint32_t streams, offloads, large_bodies;
 };
 
 /* Serve HTTPS_LISTENER_FD. `s` must be zeroed. Returns false if libmicrohttpd cannot start. */
