@@ -47,7 +47,8 @@ static bool id_has_prefix(struct id id, const struct id_prefix *prefix)
 		(id.b[whole_bytes] & 0xf0) == prefix->lowest.b[whole_bytes]);
 }
 
-static struct prefix_matches match_prefix(const struct director *d, const struct id_prefix *prefix)
+static struct prefix_matches match_prefix(const struct director *d, const struct id_prefix *prefix,
+					  bool with_elements)
 {
 	struct state_key start = state_key_job(prefix->lowest);
 	struct prefix_matches matches = {0};
@@ -70,7 +71,7 @@ static struct prefix_matches match_prefix(const struct director *d, const struct
 			break;
 		const struct job_entry *entry = job_index_find(&d->jobs, id);
 
-		if (matches_elements(prefix) || !entry || !job_index_parent_array(&d->jobs, entry))
+		if (with_elements || !entry || !job_index_parent_array(&d->jobs, entry))
 			matches.ids[matches.count++] = id;
 	}
 	return matches;
@@ -86,7 +87,8 @@ static struct numbered_job match_number(const struct director *d, uint32_t numbe
 	const struct id_prefix prefix = {
 		.lowest = job_number_into_id(numbering.salt, number, id_none),
 		.digits = JOB_NUMBER_DIGITS};
-	const struct prefix_matches matches = match_prefix(d, &prefix);
+	/* An element's id has no number, but may start like one by chance. */
+	const struct prefix_matches matches = match_prefix(d, &prefix, false);
 
 	if (matches.count == 1)
 		found.entry = job_index_find(&d->jobs, matches.ids[0]);
@@ -189,7 +191,13 @@ static const struct array_state *match_derived(struct director *d, const struct 
 static void refuse_missing(struct director *d, const char *text, bool has_used_number,
 			   const struct reply_target *reply)
 {
-	if (has_used_number)
+	if (has_used_number && d->fence.epoch.generation > 1) /* see JOB_NUMBERS_PER_GENERATION */
+		reply_not_found(
+			d, reply,
+			"no job %.36s: it has left the job history, or the loss of state or "
+			"a restore has dropped it or skipped its number",
+			text);
+	else if (has_used_number)
 		reply_not_found(d, reply,
 				"no job %.36s: it has left the job history, so its result is "
 				"unknown; a larger history_jobs or history_keep_s keeps more",
@@ -354,7 +362,7 @@ struct job_entry *job_lookup_or_array(struct director *d, const char *text, uint
 		reply_refuse(d, reply, EXIT_USAGE, ERROR_INVALID_REFERENCE);
 		return NULL;
 	}
-	const struct prefix_matches matches = match_prefix(d, &prefix);
+	const struct prefix_matches matches = match_prefix(d, &prefix, matches_elements(&prefix));
 	/* File names such as slurm-%4j.out pad numbers with zeros. */
 	const bool is_number = text_to_u32(text + strspn(text, "0"), &number) == OK;
 	uint32_t index;
