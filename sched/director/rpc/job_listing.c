@@ -429,6 +429,8 @@ static void scan_backward(struct scan *scan)
 
 /* A page cannot hold more. */
 #define PAGE_ELEMENTS_MAX JOB_LISTING_ROWS_MAX
+/* With this many indexes for each record, a walk still fills its pages. */
+#define WALKED_PER_RECORD_MAX 8u
 
 /* The lowest indexes after the cursor. An array keeps its records by state, and walking through its
  * indexes would cost as much for a few records as for a million. */
@@ -496,6 +498,45 @@ static void offer_element(struct scan *scan, const struct array_state *array, ui
 	offer(scan, is_match ? view : NULL);
 }
 
+/* Finds the elements through the array's lists. Returns whether it has reached the last one. */
+static bool search_lists(struct scan *scan, const struct array_state *array,
+			 const struct job_list *const *lists, size_t list_count)
+{
+	struct candidates found = {.end = NO_ELEMENT};
+	AUTO_JOB_VIEW view = {0};
+
+	for (size_t i = 0; i < list_count; i++)
+		add_candidates(scan, array, lists[i], &found);
+	keep_lowest(&found);
+	for (uint32_t i = 0; i < found.count && may_continue(scan); i++)
+		offer_element(scan, array, found.indexes[i], &view);
+	free(found.indexes);
+	return found.end == NO_ELEMENT;
+}
+
+static void walk_indexes(struct scan *scan, const struct array_state *array, uint32_t index)
+{
+	AUTO_JOB_VIEW view = {0};
+
+	for (; index <= array->highest_index && may_continue(scan);
+	     index = job_array_next(&array->range, index))
+		offer_element(scan, array, index, &view);
+}
+
+/* A search of the lists costs each page as much as all records. If there are many, and they are close
+ * together after the cursor, a walk costs only as much as its own page. */
+static bool should_walk(const struct scan *scan, const struct array_state *array, uint32_t last,
+			size_t record_count)
+{
+	const struct job_array *range = &array->range;
+
+	if (!lists_in_any_state(scan, last) || record_count <= PAGE_ELEMENTS_MAX ||
+	    !job_array_contains(range, last) || last > array->highest_index)
+		return false;
+	return job_array_position(range, array->highest_index) - job_array_position(range, last) <=
+	       record_count * WALKED_PER_RECORD_MAX;
+}
+
 /* Continues after the cursor, which is at the array or one of its elements. */
 static void scan_elements(struct scan *scan, const struct array_state *array)
 {
@@ -507,23 +548,24 @@ static void scan_elements(struct scan *scan, const struct array_state *array)
 						&array->ready,
 						&array->changed,
 						&array->blocked};
-	struct candidates found = {.end = NO_ELEMENT};
-	AUTO_JOB_VIEW view = {0};
-	size_t examined = 0;
+	const size_t list_count = sizeof(lists) / sizeof(*lists);
+	const bool has_begun = scan->forward.element != 0;
+	const uint32_t last = has_begun ? be32toh(scan->forward.element) - 1 : array->range.first;
+	size_t record_count = 0;
+	bool is_complete = true;
 
 	static_assert(ELEMENT_OUTCOME_COUNT == 3, "every list must be above");
-	for (size_t i = 0; i < sizeof(lists) / sizeof(*lists); i++) {
-		add_candidates(scan, array, lists[i], &found);
-		examined += lists[i]->count;
+	for (size_t i = 0; i < list_count; i++)
+		record_count += lists[i]->count;
+	if (should_walk(scan, array, last, record_count)) {
+		walk_indexes(scan, array, has_begun ? job_array_next(&array->range, last) : last);
+	} else {
+		is_complete = search_lists(scan, array, lists, list_count);
+		scan->cost += record_count; /* only now, so that every page makes progress */
 	}
-	keep_lowest(&found);
-	for (uint32_t i = 0; i < found.count && may_continue(scan); i++)
-		offer_element(scan, array, found.indexes[i], &view);
-	free(found.indexes);
-	scan->cost += examined; /* only now, so that every page makes progress */
 	if (listing_page_has_ended(scan->page))
 		return;
-	if (found.end != NO_ELEMENT) {
+	if (!is_complete) {
 		listing_page_end(scan->page);
 		return;
 	}
