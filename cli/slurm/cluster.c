@@ -26,6 +26,8 @@
 #include "sched/proto/exec/job_token.h"
 
 #define USER_CACHE_SIZE 251u
+/* A new time limit may wait twice for a worker's confirmation, and holds up the others in its list. */
+#define SET_RESPONSE_MS 10000
 
 static struct config config;
 
@@ -150,8 +152,10 @@ static struct rpc_response repeat(enum rpc_method method, struct bytes arguments
 
 	for (;;) {
 		const int64_t left_ms = retry.deadline_ms - monotonic_ms();
-		const struct rpc_response response =
-			try_once(method, arguments, (int)MAX(MIN(left_ms, timeout_ms / 2), 1000));
+		const int wait_ms = method == RPC_JOB_SET
+					    ? SET_RESPONSE_MS
+					    : (int)MAX(MIN(left_ms, timeout_ms / 2), 1000);
+		const struct rpc_response response = try_once(method, arguments, wait_ms);
 		const bool is_refused = response.code == EXIT_NO_DIRECTOR &&
 					response.kind != RPC_ERROR_OUTCOME_UNKNOWN;
 
