@@ -197,7 +197,6 @@ struct group {
 	struct slurm_job *const *rows;
 	uint32_t count;
 	bool may_be_partial; /* it is an array, and may have other active rows */
-	bool is_folded;      /* one of its rows is */
 };
 
 static struct group group_at(const struct slurm_jobs *jobs, uint32_t first, const struct words *ids)
@@ -210,24 +209,21 @@ static struct group group_at(const struct slurm_jobs *jobs, uint32_t first, cons
 		return group;
 	while (first + group.count < jobs->count && group.rows[group.count]->array_number == array)
 		group.count++;
-	for (uint32_t i = 0; i < group.count; i++)
-		group.is_folded = group.is_folded || group.rows[i]->is_folded;
 	group.may_be_partial =
 		!selects_arrays || (ids->count > 0 && !words_contain(ids, slurm_decimal(array)));
 	return group;
 }
 
-/* All active rows of the arrays whose groups may be partial, and are folded or not. */
-static struct slurm_jobs read_active_rows(const struct slurm_jobs *jobs, const struct words *ids,
-					  bool is_folded)
+/* All active rows of the arrays whose groups may be partial. */
+static struct slurm_jobs read_active_rows(const struct slurm_jobs *jobs, const struct words *ids)
 {
-	struct slurm_jobs active = {.states = SLURM_ACTIVE_STATES, .unfolds = !is_folded};
+	struct slurm_jobs active = {.states = SLURM_ACTIVE_STATES};
 	struct words arrays = {0};
 
 	for (uint32_t first = 0; first < jobs->count;) {
 		const struct group group = group_at(jobs, first, ids);
 
-		if (group.may_be_partial && group.is_folded == is_folded)
+		if (group.may_be_partial)
 			words_add(&arrays, slurm_decimal(group.rows[0]->array_number));
 		first += group.count;
 	}
@@ -236,6 +232,21 @@ static struct slurm_jobs read_active_rows(const struct slurm_jobs *jobs, const s
 		(void)slurm_jobs_read(&active);
 	}
 	return active;
+}
+
+/* Whether the group has a row for each element that `folded` stands for. */
+static bool has_each_element(const struct group *group, const struct slurm_job *folded)
+{
+	struct job_array indexes = {0};
+	AUTO_BUFFER storage = {0};
+	uint32_t count = 0, index;
+
+	if (job_array_parse_list(bytes_str(folded->indexes), &storage, &indexes))
+		return false;
+	for (uint32_t i = 0; i < group->count; i++)
+		count += slurm_parse_number(group->rows[i]->indexes, &index) &&
+			 job_array_contains(&indexes, index);
+	return count == job_array_count(&indexes);
 }
 
 /* Whether the group has all rows of its array that are in `active`. */
@@ -248,6 +259,8 @@ static bool is_whole_array(const struct group *group, const struct slurm_jobs *a
 
 		if (job->array_number != group->rows[0]->array_number)
 			continue;
+		if (job->is_folded && has_each_element(group, job))
+			continue;
 		while (row < group->count && group->rows[row]->number < job->number)
 			row++;
 		if (row == group->count || group->rows[row]->number != job->number)
@@ -258,16 +271,14 @@ static bool is_whole_array(const struct group *group, const struct slurm_jobs *a
 
 static int cancel_all(const struct slurm_jobs *jobs, const struct words *ids)
 {
-	const struct slurm_jobs unfolded = read_active_rows(jobs, ids, false);
-	const struct slurm_jobs folded = read_active_rows(jobs, ids, true);
+	const struct slurm_jobs active = read_active_rows(jobs, ids);
 	struct cancellation c = {0};
 
 	for (uint32_t first = 0; first < jobs->count;) {
 		const struct group group = group_at(jobs, first, ids);
 		const struct slurm_job *job = group.rows[0];
 
-		if (group.may_be_partial &&
-		    !is_whole_array(&group, group.is_folded ? &folded : &unfolded)) {
+		if (group.may_be_partial && !is_whole_array(&group, &active)) {
 			for (uint32_t i = group.count; i-- > 0;)
 				add_elements(&c, group.rows[i]);
 		} else {

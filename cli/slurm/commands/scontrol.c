@@ -121,20 +121,19 @@ static bool is_row_of(const struct slurm_job *row, uint32_t number, const char *
 	return row->array_number == number && !row->is_folded && !strcmp(row->indexes, index);
 }
 
-/* Like slurm_jobs_add() for `out`, but makes no request if `listed` has rows of the job. */
-static bool find_rows(const struct slurm_jobs *listed, const char *id, struct slurm_jobs *out)
+/* The rows of a valid id, with a folded one last. */
+static struct slurm_jobs find_rows(const struct slurm_jobs *listed, const char *id)
 {
-	const uint32_t number = (uint32_t)strtoul(id, NULL, 10);
-	const char *index = strchr(id, '_') ? strchr(id, '_') + 1 : NULL;
+	const char *reference = slurm_job_reference(id), *dot = strchr(reference, '.');
+	const uint32_t number = (uint32_t)strtoul(reference + 1, NULL, 10);
+	const char *index = dot ? dot + 1 : NULL;
 	struct slurm_job *folded = NULL;
+	struct slurm_jobs found = {0};
 	uint32_t count = 0;
 
-	*out = (struct slurm_jobs){.states = listed->states};
 	for (uint32_t i = 0; i < listed->count; i++)
 		count += is_row_of(listed->items[i], number, index);
-	if (count == 0)
-		return slurm_jobs_add(out, id);
-	out->items = slurm_allocate(count, sizeof(struct slurm_job *));
+	found.items = slurm_allocate(count, sizeof(struct slurm_job *));
 	for (uint32_t i = 0; i < listed->count; i++) {
 		struct slurm_job *row = listed->items[i];
 
@@ -143,20 +142,43 @@ static bool find_rows(const struct slurm_jobs *listed, const char *id, struct sl
 		if (row->is_folded)
 			folded = row;
 		else
-			out->items[out->count++] = row;
+			found.items[found.count++] = row;
 		if (!index && row->array_number == number)
-			out->last_array = number;
+			found.last_array = number;
 	}
 	if (folded)
-		out->items[out->count++] = folded;
-	return true;
+		found.items[found.count++] = folded;
+	return found;
+}
+
+static struct slurm_jobs read_rows(const struct words *ids, uint32_t states)
+{
+	struct slurm_jobs jobs = {.states = states, .ids = words_join(ids, ",")};
+
+	(void)slurm_jobs_read(&jobs);
+	return jobs;
+}
+
+struct named_rows {
+	struct slurm_jobs wanted; /* those that the action can apply to */
+	struct slurm_jobs others; /* of the ids without such a row, to tell ended from unknown */
+};
+
+static struct named_rows read_named_rows(const struct words *ids, uint32_t states)
+{
+	struct named_rows rows = {.wanted = read_rows(ids, states)};
+	struct words missing = {0};
+
+	for (uint32_t i = 0; i < ids->count && states != SLURM_ALL_STATES; i++)
+		if (find_rows(&rows.wanted, ids->items[i]).count == 0)
+			words_add(&missing, ids->items[i]);
+	rows.others = read_rows(&missing, SLURM_ALL_STATES);
+	return rows;
 }
 
 /* The director would accept a waiting job, and do nothing. */
 static int add_requeue(struct changes *changes, const char *id, const struct slurm_jobs *jobs)
 {
-	if (jobs->count == 0)
-		return slurm_fail("Invalid job id specified: %s", id);
 	if (jobs->count == 1 && jobs->items[0]->state == SLURM_PENDING)
 		return slurm_fail("cannot requeue job %s: it is pending", id);
 	add_action(changes, id);
@@ -176,20 +198,21 @@ static int refuse_to_hold_started(const struct slurm_jobs *jobs)
 	return code;
 }
 
-static int add_job(struct changes *changes, const struct slurm_jobs *listed, const char *id,
+static int add_job(struct changes *changes, const struct named_rows *rows, const char *id,
 		   const char *limit)
 {
 	const char *verb = changes->verb;
-	struct slurm_jobs jobs;
+	const struct slurm_jobs jobs = find_rows(&rows->wanted, id);
+	const struct slurm_jobs known = jobs.count > 0 ? jobs : find_rows(&rows->others, id);
 	int code = 0;
 
-	if (!find_rows(listed, id, &jobs))
+	if (known.count == 0)
 		return slurm_fail("Invalid job id specified: %s", id);
 	if (changes->method == RPC_JOB_REQUEUE)
 		return add_requeue(changes, id, &jobs);
 	const bool has_unstarted = jobs.count > 0 && jobs.items[jobs.count - 1]->is_unstarted;
 
-	if (!strcmp(verb, "release") && jobs.last_array && !has_unstarted)
+	if (!strcmp(verb, "release") && known.last_array && !has_unstarted)
 		add_action(changes, id); /* no row stands for the array, which may still be held */
 	else if (jobs.count == 0)
 		return slurm_fail("job %s is neither pending nor running", id);
@@ -210,22 +233,20 @@ static int change_jobs(const char *verb, const char *list, const char *limit)
 {
 	const struct words ids = words_split(list, ",");
 	struct changes changes = {.verb = verb, .method = limit ? RPC_JOB_SET : RPC_JOB_ACTION};
-	struct slurm_jobs listed = {.states = SLURM_ACTIVE_STATES};
+	uint32_t states = SLURM_ACTIVE_STATES;
 	struct words valid = {0}; /* an invalid id ends the list */
 	int code = ids.count > 0 ? 0 : slurm_fail("%s needs a job id", verb);
 
 	if (!strcmp(verb, "requeue")) {
 		changes.method = RPC_JOB_REQUEUE;
-		listed.states = SLURM_ALL_STATES;
+		states = SLURM_ALL_STATES;
 	}
 	while (valid.count < ids.count && slurm_job_reference(ids.items[valid.count]))
 		words_add(&valid, ids.items[valid.count]);
-	if (valid.count > 1) {
-		listed.ids = words_join(&valid, ",");
-		(void)slurm_jobs_read(&listed);
-	}
+	const struct named_rows rows = read_named_rows(&valid, states);
+
 	for (uint32_t i = 0; i < valid.count; i++)
-		code |= add_job(&changes, &listed, valid.items[i], limit);
+		code |= add_job(&changes, &rows, valid.items[i], limit);
 	code |= send_changes(&changes);
 	if (valid.count < ids.count)
 		return slurm_fail("Invalid job id %s", ids.items[valid.count]);

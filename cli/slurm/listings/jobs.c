@@ -535,18 +535,7 @@ static void sort_and_merge(struct slurm_jobs *jobs)
 
 bool slurm_jobs_add(struct slurm_jobs *jobs, const char *id)
 {
-	const uint32_t first = jobs->count;
-	const bool found =
-		read_rows(&(struct reader){.jobs = jobs}, &(struct words){&id, .count = 1});
-
-	/* An array's folded row has the lowest number, and so arrives first. */
-	for (uint32_t i = first; i + 1 < jobs->count && jobs->items[i]->is_folded; i++) {
-		struct slurm_job *folded = jobs->items[i];
-
-		jobs->items[i] = jobs->items[i + 1];
-		jobs->items[i + 1] = folded;
-	}
-	return found;
+	return read_rows(&(struct reader){.jobs = jobs}, &(struct words){&id, .count = 1});
 }
 
 bool slurm_jobs_visit(struct slurm_jobs *jobs, slurm_job_visitor *visit, void *context)

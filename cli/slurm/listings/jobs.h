@@ -66,8 +66,7 @@ struct slurm_jobs slurm_jobs_filter(const struct slurm_options *options, const c
  * rows. `filter` has not been read. */
 void slurm_jobs_warn_of_replaced_owner(const struct slurm_options *options,
 				       const struct slurm_jobs *filter, uint32_t selected_count);
-/* Add the rows of `12` or `12_3` that pass the filters, with a folded one last. Returns false if there is
- * no such job. */
+/* Add the rows of `12` or `12_3` that pass the filters. Returns false if there is no such job. */
 bool slurm_jobs_add(struct slurm_jobs *jobs, const char *id);
 /* Keep all that pass in `items`, by number. Returns false if `ids` has no id, or only an unknown one. */
 bool slurm_jobs_read(struct slurm_jobs *jobs);
