@@ -83,11 +83,11 @@ static int download(struct download *d)
 	d->lacks_list = d->next.lists_all && !chunk.lists_all;
 	if (d->next.with_files && chunk.file_key.len != BACKUP_KEY_LEN)
 		return fail_bad_response();
-	const int code =
-		d->next.with_files
-			? backup_files_append(d->client, buffer_bytes(&d->file_list),
-					      chunk.file_key.data, d->file, d->path, &d->left_out)
-			: EXIT_OK;
+	const int code = d->next.with_files
+				 ? backup_files_append(d->client, buffer_bytes(&d->file_list),
+						       chunk.file_key.data, d->file, d->path,
+						       !d->lacks_list, &d->left_out)
+				 : EXIT_OK;
 
 	if (code != EXIT_OK)
 		return code;

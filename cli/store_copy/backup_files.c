@@ -27,7 +27,7 @@ struct file_download {
 	FILE *file;
 	const char *path;
 	struct backup_appender *appender;
-	struct backup_prefetch *prefetch;
+	struct backup_prefetch *prefetch; /* may be NULL */
 	struct buffer records;
 	struct kv *missing; /* by the text of a blob's id */
 	uint32_t gap_count; /* of the lines that name one of those */
@@ -47,25 +47,30 @@ static int write_records(struct file_download *d)
 	return is_written ? EXIT_OK : fail_write(d);
 }
 
+static int write_chunk(struct file_download *d, struct bytes chunk)
+{
+	return backup_appender_take(d->appender, chunk, &d->records) == OK ? write_records(d)
+									   : fail_bad_response();
+}
+
 static int copy_chunk(struct file_download *d)
 {
 	struct backup_appender *a = d->appender;
 	struct retry retry = retry_within(RETRY_PROGRESS, backup_read_patience_ms(&a->request.id));
 	struct client *c = d->client;
+	struct bytes chunk;
 	int code;
 
+	if (d->prefetch && backup_prefetch_read(d->prefetch, &chunk) && !*c->interrupted)
+		return write_chunk(d, chunk);
 	do {
-		struct bytes chunk;
-
 		code = client_try(c, RPC_BACKUP_READ, id_none,
 				  ARGUMENTS(blob_request_encode, &a->request), BACKUP_IDLE_MS,
 				  &chunk);
 		if (*c->interrupted)
 			return fail(EXIT_INTERRUPTED, "interrupted; %s was not written", d->path);
 		if (code == EXIT_OK)
-			return backup_appender_take(a, chunk, &d->records) == OK
-				       ? write_records(d)
-				       : fail_bad_response();
+			return write_chunk(d, chunk);
 		if (backup_appender_take_failure(a, code, bytes_str(c->error)))
 			return EXIT_OK;
 	} while ((code == EXIT_NO_DIRECTOR || code == EXIT_TIMEOUT) && retry_wait(&retry));
@@ -108,7 +113,6 @@ static int add_all_blobs(struct file_download *d, struct left_out_files *left_ou
 	while (code == EXIT_OK) {
 		switch (backup_appender_next(d->appender)) {
 		case APPEND_READ:
-			backup_prefetch_next(d->prefetch);
 			code = copy_chunk(d);
 			break;
 		case APPEND_DISCARD:
@@ -130,7 +134,8 @@ static int add_all_blobs(struct file_download *d, struct left_out_files *left_ou
 }
 
 int backup_files_append(struct client *c, struct bytes list, const uint8_t key[BACKUP_KEY_LEN],
-			FILE *file, const char *path, struct left_out_files *left_out)
+			FILE *file, const char *path, bool reads_ahead,
+			struct left_out_files *left_out)
 {
 	struct file_download d = {.client = c,
 				  .file = file,
@@ -139,10 +144,12 @@ int backup_files_append(struct client *c, struct bytes list, const uint8_t key[B
 				  .records = BUFFER_INIT(FRAME_MAX),
 				  .missing = kv_open(SIZE_MAX / 2)};
 
-	d.prefetch = backup_prefetch_open(c, d.appender);
+	if (reads_ahead)
+		d.prefetch = backup_prefetch_open(c, d.appender);
 	const int code = add_all_blobs(&d, left_out);
 
-	backup_prefetch_close(d.prefetch);
+	if (reads_ahead)
+		backup_prefetch_close(d.prefetch);
 	backup_appender_close(d.appender);
 	buffer_fini(&d.records);
 	kv_close(d.missing);

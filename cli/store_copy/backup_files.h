@@ -16,9 +16,11 @@ struct left_out_files {
 };
 
 /* Download, verify and append the blobs in `list` (see backup_response), and their parts. Prints
- * what needs the missing ones, and what to do. */
+ * what needs the missing ones, and what to do.
+ * UPGRADE_FROM(0.6.0): always read ahead. Its director ignores a read's `only_if_stored`. */
 int backup_files_append(struct client *c, struct bytes list, const uint8_t key[BACKUP_KEY_LEN],
-			FILE *file, const char *path, struct left_out_files *left_out);
+			FILE *file, const char *path, bool reads_ahead,
+			struct left_out_files *left_out);
 
 /* Verifies the files of a backup that is being read. */
 struct backup_files {

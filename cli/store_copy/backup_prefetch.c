@@ -1,5 +1,8 @@
 /* Predicts a backup's next reads. A wrong prediction only costs time: the appender checks each chunk,
- * and asks the director for whatever is missing. */
+ * and asks the director for whatever is missing.
+ *
+ * These reads never make the director fetch a blob. It has to store one to serve it, so a later file
+ * could take the room of one that the backup cannot do without. */
 #include "cli/store_copy/backup_prefetch.h"
 
 #include <stdlib.h>
@@ -16,6 +19,7 @@
 struct awaited_root {
 	struct backup_prefetch *p;
 	struct blob_id id;
+	bool has_arrived;
 };
 
 struct backup_prefetch {
@@ -52,6 +56,15 @@ void backup_prefetch_close(struct backup_prefetch *p)
 	free(p);
 }
 
+/* Valid as long as the result of ARGUMENTS(). */
+static struct bytes encode_read(const struct blob_id *id, uint64_t offset)
+{
+	struct blob_request request = backup_read_request(id, offset);
+
+	request.only_if_stored = true;
+	return ARGUMENTS(blob_request_encode, &request);
+}
+
 static bool is_requested(const struct backup_prefetch *p, struct bytes arguments)
 {
 	return p->batch && kv_get(p->requested, arguments, &(struct bytes){0}) == OK;
@@ -66,8 +79,7 @@ static void add_chunks(struct backup_prefetch *p, const struct blob_id *id, uint
 {
 	for (; offset < end && kv_count(p->requested) < BATCH_CHUNKS_MAX;
 	     offset += FILE_CHUNK_MAX) {
-		const struct blob_request request = backup_read_request(id, offset);
-		const struct bytes arguments = ARGUMENTS(blob_request_encode, &request);
+		const struct bytes arguments = encode_read(id, offset);
 
 		if (is_requested(p, arguments))
 			continue;
@@ -84,9 +96,10 @@ static void add_chunks(struct backup_prefetch *p, const struct blob_id *id, uint
 
 static void add_parts_of_root(struct prefetch *, void *context, const struct rpc_response *response)
 {
-	const struct awaited_root *root = context;
+	struct awaited_root *root = context;
 	struct blob_parts parts;
 
+	root->has_arrived = true;
 	if (blob_parts_decode(response->body, &parts) != OK || parts.size != root->id.parts_size)
 		return;
 	for (uint32_t i = 0; i < parts.count; i++) {
@@ -153,12 +166,17 @@ static void add_later_blobs(struct backup_prefetch *p)
 	}
 }
 
-void backup_prefetch_next(struct backup_prefetch *p)
+/* The batch then lacks the parts of that root, but it still has the later files. */
+static bool has_missed_current_root(const struct backup_prefetch *p)
 {
-	const struct blob_request *request = &p->appender->request;
+	for (uint32_t i = 0; i < p->root_count; i++)
+		if (blob_id_equal(&p->roots[i].id, &p->appender->line.id))
+			return !p->roots[i].has_arrived;
+	return false;
+}
 
-	if (request->was_damaged || is_requested(p, ARGUMENTS(blob_request_encode, request)))
-		return;
+static void run_next_batch(struct backup_prefetch *p)
+{
 	end_batch(p);
 	p->batch = prefetch_open(p->client);
 	p->requested = kv_open(SIZE_MAX / 2);
@@ -167,4 +185,17 @@ void backup_prefetch_next(struct backup_prefetch *p)
 	if (add_current_blob(p))
 		add_later_blobs(p);
 	prefetch_run(p->batch);
+}
+
+bool backup_prefetch_read(struct backup_prefetch *p, struct bytes *chunk)
+{
+	const struct blob_request *request = &p->appender->request;
+
+	if (request->was_damaged || has_missed_current_root(p))
+		return false;
+	if (!is_requested(p, encode_read(&request->id, request->offset)))
+		run_next_batch(p);
+	return client_try(p->client, RPC_BACKUP_READ, id_none,
+			  encode_read(&request->id, request->offset), BACKUP_IDLE_MS,
+			  chunk) == EXIT_OK;
 }

@@ -8,7 +8,7 @@ struct backup_prefetch;
 
 struct backup_prefetch *backup_prefetch_open(struct client *c,
 					     const struct backup_appender *appender);
-/* After APPEND_READ: unless the last batch has covered the appender's request, fetches that chunk and
- * those that follow. */
-void backup_prefetch_next(struct backup_prefetch *p);
+/* After APPEND_READ: gets the chunk that the appender wants, which borrows from the client. Returns
+ * false if the caller has to send the appender's request itself. */
+bool backup_prefetch_read(struct backup_prefetch *p, struct bytes *chunk);
 void backup_prefetch_close(struct backup_prefetch *p);

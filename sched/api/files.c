@@ -44,7 +44,8 @@ CODEC_CHECKED(blob_request, check_blob_offset,
 	      FIELDS_IF_SET(FIELD_BOOL(knows_heads)),
 	      FIELDS_IF_SET(FIELD_U64(search_age_us)),
 	      FIELDS_IF_SET(FIELD_ID(ticket)),
-	      FIELDS_IF_SET(FIELD_BOOL(is_lacking)));
+	      FIELDS_IF_SET(FIELD_BOOL(is_lacking)),
+	      FIELDS_IF_SET(FIELD_BOOL(only_if_stored)));
 
 static const struct {
 	uint8_t code;

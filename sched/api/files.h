@@ -74,6 +74,7 @@ struct blob_request {
 		search_age_us; /* for RPC_BLOB_RECEIVE: older failures do not count; 0 if unknown */
 	struct id ticket;      /* for a read from a worker; see part_sources.h */
 	bool is_lacking;       /* for a copy: the scheduler that asks does not have the blob */
+	bool only_if_stored;   /* for a backup's read: the director must not fetch the blob */
 };
 
 MUST_USE enum err blob_request_encode(const struct blob_request *request, struct buffer *out);

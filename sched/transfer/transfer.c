@@ -322,9 +322,14 @@ static void serve_backup(struct transfer *t, const struct caller *caller,
 
 	if (blob && args->was_damaged)
 		blob->is_suspect = true;
-	const enum blob_state state = blob && !blob->is_suspect
-					      ? BLOB_READY
-					      : blob_fetches_want_one(t, &args->id, id_none);
+	const bool is_stored = blob && !blob->is_suspect;
+
+	if (!is_stored && args->only_if_stored) {
+		caller_respond(caller, blob_state_error(BLOB_PENDING), t->outbox);
+		return;
+	}
+	const enum blob_state state =
+		is_stored ? BLOB_READY : blob_fetches_want_one(t, &args->id, id_none);
 	const bool lacks_room = state == BLOB_QUOTA_FULL || state == BLOB_TOO_LARGE;
 	/* A scheduler that has sent wrong bytes checks its copy, and deletes it. */
 	const bool tries_another_copy = state == BLOB_DAMAGED || verify_may_replace(t, &args->id);

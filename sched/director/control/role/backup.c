@@ -43,7 +43,8 @@ struct backup_session {
 	struct kv *unlisted; /* the rows whose files are not listed yet */
 	struct backup_cipher cipher;
 	bool needs_files;
-	struct buffer files; /* see backup_response */
+	struct buffer files;    /* see backup_response */
+	struct buffer unpinned; /* lines that will follow `files` */
 	size_t files_sent;
 	uint32_t gap_count; /* of the lines in `files` that have a remedy */
 	struct backup_gap_text first_gap;
@@ -69,6 +70,25 @@ static void backup_fini(struct director *d)
 		if (d->backup->sessions[i].phase != BACKUP_UNUSED)
 			free_rows(&d->backup->sessions[i], SIZE_MAX);
 		buffer_fini(&d->backup->sessions[i].files);
+		buffer_fini(&d->backup->sessions[i].unpinned);
+	}
+}
+
+/* The pinned files come first. The director stores each file that it has to fetch for a backup, and a
+ * spare copy must not take the room of one without which the backup fails. */
+static void add_lines(struct backup_session *session, struct bytes lines)
+{
+	struct backup_line line;
+
+	while (lines.len > 0) {
+		const struct bytes start = lines;
+		const bool is_valid = backup_line_next(&lines, &line) == OK;
+		const bool is_unpinned = is_valid && line.place != BACKUP_PINNED;
+
+		buffer_must_append(is_unpinned ? &session->unpinned : &session->files,
+				   bytes_of(start.data, start.len - lines.len));
+		if (is_valid && line.remedy.len > 0 && session->gap_count++ == 0)
+			session->first_gap = backup_gap_text(&line);
 	}
 }
 
@@ -77,8 +97,11 @@ static void list_files(void *context, struct bytes key, struct bytes record)
 	struct backup_session *session = context;
 
 	if (session->expected.with_files) {
+		AUTO_BUFFER lines = BUFFER_INIT(SIZE_MAX / 2);
+
 		backup_list_add_row(session->director, key, record, session->expected.lists_all,
-				    &session->files);
+				    &lines);
+		add_lines(session, buffer_bytes(&lines));
 		return;
 	}
 	const struct record_references references = references_to_restore(key, record);
@@ -113,6 +136,7 @@ bool backup_begin(struct director *d, const struct backup_request *request,
 								  : d->config.store_key,
 		};
 		buffer_init(&d->backup->sessions[i].files, SIZE_MAX / 2);
+		buffer_init(&d->backup->sessions[i].unpinned, SIZE_MAX / 2);
 		/* Later backups have to know of a scheduler that is down, also under a new director. */
 		if (request->with_files)
 			scheduler_records_enable(d);
@@ -165,18 +189,6 @@ static void send_chunk(struct director *d, struct backup_session *session)
 	session->expires_us = d->now_us + IDLE_US;
 }
 
-static void count_gaps(struct backup_session *session, struct bytes lines)
-{
-	struct backup_line line;
-
-	while (lines.len > 0) {
-		if (backup_line_next(&lines, &line) != OK || line.remedy.len == 0)
-			continue;
-		if (session->gap_count++ == 0)
-			session->first_gap = backup_gap_text(&line);
-	}
-}
-
 static void refuse_for_gaps(struct director *d, struct backup_session *session)
 {
 	const struct reply_target *reply = &session->reply;
@@ -198,18 +210,15 @@ static void refuse_for_gaps(struct director *d, struct backup_session *session)
 /* The list is made before the first response, because the API cannot refuse after that. */
 static void continue_listing(struct director *d, struct backup_session *session)
 {
-	const size_t start = session->files.len;
-
 	for (uint32_t i = 0; i < LIST_PAGES_PER_TURN; i++)
 		if (!kv_pop_page(session->unlisted, list_files, session))
 			break;
-	if (session->files.len > start)
-		count_gaps(session,
-			   bytes_of(session->files.data + start, session->files.len - start));
 	if (kv_count(session->unlisted) > 0) {
 		session->phase = BACKUP_LISTING;
 		return;
 	}
+	buffer_must_append(&session->files, buffer_bytes(&session->unpinned));
+	buffer_fini(&session->unpinned);
 	if (session->gap_count > 0) /* a worker may have the original of a missing copy */
 		result_copies_audit_soon(d);
 	if (session->gap_count > 0 && session->expected.refuses_gaps)
@@ -283,6 +292,7 @@ static void backup_turn(struct director *d)
 			continue_listing(d, session);
 		if (session->phase == BACKUP_FREEING && free_rows(session, FREE_STEPS_PER_TURN)) {
 			buffer_fini(&session->files);
+			buffer_fini(&session->unpinned);
 			*session = (struct backup_session){.phase = BACKUP_UNUSED};
 		}
 	}
