@@ -147,7 +147,6 @@ static int show_nodes(const char *list, bool one_line)
 {
 	const struct slurm_nodes nodes = slurm_nodes_read_drains(list != NULL);
 	const struct words partitions = slurm_partitions_read();
-	struct slurm_nodes *members = slurm_allocate(partitions.count, sizeof(*members));
 	struct words names = {0};
 	int code = 0;
 
@@ -159,8 +158,8 @@ static int show_nodes(const char *list, bool one_line)
 	slurm_nodes_add_features(&nodes);
 	if (names.count == 0)
 		puts("No nodes in the system");
-	for (uint32_t p = 0; p < partitions.count; p++)
-		members[p] = slurm_partition_read_nodes(partitions.items[p], &nodes);
+	const struct slurm_nodes *members = slurm_partitions_read_nodes(&partitions, &nodes);
+
 	for (uint32_t i = 0; i < names.count; i++) {
 		const struct slurm_node_info *node =
 			list ? slurm_nodes_find(&nodes, names.items[i]) : &nodes.items[i];
@@ -211,14 +210,11 @@ static int show_partitions(const char *name, bool one_line)
 
 	if (name && !words_contain(&partitions, name))
 		return slurm_fail("Partition %s not found", name);
-	for (uint32_t i = 0; i < partitions.count; i++) {
-		if (name && strcmp(name, partitions.items[i]) != 0)
-			continue;
-		const struct slurm_nodes members =
-			slurm_partition_read_nodes(partitions.items[i], &nodes);
+	const struct words shown = name ? (struct words){&name, .count = 1} : partitions;
+	const struct slurm_nodes *members = slurm_partitions_read_nodes(&shown, &nodes);
 
-		print_partition(partitions.items[i], &members, one_line);
-	}
+	for (uint32_t i = 0; i < shown.count; i++)
+		print_partition(shown.items[i], &members[i], one_line);
 	return 0;
 }
 

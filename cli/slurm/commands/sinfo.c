@@ -456,15 +456,17 @@ int sinfo_run(struct slurm_options *options)
 	if (error)
 		return slurm_fail("%s", error);
 	slurm_reservations_mark_nodes(&nodes);
-	for (uint32_t i = 0; i < partitions.count; i++) {
-		const char *name = partitions.items[i];
+	struct words shown = {0};
 
-		if (has_option(&r, "partition") && !words_contain(&wanted, name))
-			continue;
-		const struct slurm_nodes members = slurm_partition_read_nodes(name, &nodes);
-		const struct node_row empty = empty_row(name, i);
+	for (uint32_t i = 0; i < partitions.count; i++)
+		if (!has_option(&r, "partition") || words_contain(&wanted, partitions.items[i]))
+			words_add(&shown, partitions.items[i]);
+	const struct slurm_nodes *members = slurm_partitions_read_nodes(&shown, &nodes);
 
-		add_partition(&r, &empty, &members);
+	for (uint32_t i = 0; i < shown.count; i++) {
+		const struct node_row empty = empty_row(shown.items[i], i);
+
+		add_partition(&r, &empty, &members[i]);
 	}
 	print_report(&r);
 	free(r.rows);

@@ -7,6 +7,7 @@
 #include <sys/param.h>
 
 #include "cli/client/arguments.h"
+#include "cli/client/prefetch.h"
 #include "cli/slurm/cluster.h"
 #include "cli/slurm/listings/node_problems.h"
 #include "cli/slurm/listings/time_format.h"
@@ -272,24 +273,71 @@ struct words slurm_partitions_read(void)
 	return names;
 }
 
-struct slurm_nodes slurm_partition_read_nodes(const char *name, const struct slurm_nodes *all)
+static struct pages candidate_pages(const char *partition)
 {
 	struct group_request group = {0};
-	struct words ids = {0};
-	AUTO_TABLE candidates = {0};
 
+	snprintf(group.name, sizeof(group.name), "%s", partition);
+	const struct bytes arguments = ARGUMENTS(group_request_encode, &group);
+
+	return (struct pages){.method = RPC_GROUP,
+			      .arguments = bytes_of(slurm_copy(arguments), arguments.len)};
+}
+
+static int compare_ids(const void *left, const void *right)
+{
+	return strcmp(*(const char *const *)left, *(const char *const *)right);
+}
+
+/* Sorted. The listing has all workers, with the members first. */
+static struct words read_member_ids(const char *partition)
+{
+	struct pages pages = candidate_pages(partition);
+	struct words ids = {0};
+
+	while (!pages.done && ids.count == pages.row_count) {
+		AUTO_TABLE page = {0};
+
+		if (!slurm_read_page(&pages, &page))
+			return (struct words){0};
+		for (uint32_t row = 0; row < page.row_count; row++)
+			if (number(&page, row, CANDIDATE_FITS))
+				words_add(&ids, text(&page, row, CANDIDATE_ID));
+	}
+	if (ids.count > 1)
+		qsort(ids.items, ids.count, sizeof(*ids.items), compare_ids);
+	return ids;
+}
+
+struct slurm_nodes slurm_partition_read_nodes(const char *name, const struct slurm_nodes *all)
+{
 	if (strcmp(name, SLURM_DEFAULT_PARTITION) == 0)
 		return *all;
-	struct slurm_nodes members = {.items = slurm_allocate(all->count, sizeof(*all->items))};
+	const struct words ids = read_member_ids(name);
+	struct slurm_nodes members = {.items = slurm_allocate(ids.count, sizeof(*all->items))};
 
-	snprintf(group.name, sizeof(group.name), "%s", name);
-	if (!slurm_read_table(RPC_GROUP, ARGUMENTS(group_request_encode, &group), &candidates))
-		return members;
-	for (uint32_t row = 0; row < candidates.row_count; row++)
-		if (number(&candidates, row, CANDIDATE_FITS))
-			words_add(&ids, text(&candidates, row, CANDIDATE_ID));
-	for (uint32_t i = 0; i < all->count; i++)
-		if (words_contain(&ids, all->items[i].id))
+	for (uint32_t i = 0; i < all->count && members.count < ids.count; i++)
+		if (bsearch(&all->items[i].id, ids.items, ids.count, sizeof(*ids.items),
+			    compare_ids))
 			members.items[members.count++] = all->items[i];
+	return members;
+}
+
+struct slurm_nodes *slurm_partitions_read_nodes(const struct words *names,
+						const struct slurm_nodes *all)
+{
+	struct slurm_nodes *members = slurm_allocate(names->count, sizeof(*members));
+	struct prefetch *prefetch = prefetch_open(slurm_client());
+
+	for (uint32_t i = 0; i < names->count; i++) {
+		struct pages pages = candidate_pages(names->items[i]);
+
+		if (strcmp(names->items[i], SLURM_DEFAULT_PARTITION) != 0)
+			pages_prefetch_next(&pages, prefetch);
+	}
+	prefetch_run(prefetch);
+	for (uint32_t i = 0; i < names->count; i++)
+		members[i] = slurm_partition_read_nodes(names->items[i], all);
+	prefetch_close(prefetch);
 	return members;
 }
