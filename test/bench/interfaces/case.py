@@ -30,6 +30,7 @@ class Case:
     token: str = "$admin_token"
     shows: str = ""  # a regular expression that the output must match
     leaves: str = ""  # a file that it must write
+    leaves_state: str = ""  # that all jobs with the case's name must then have
     code: int = 0
     is_endless: bool = False  # it gets SIGINT once the output matches
     syncs_grow: bool = False  # by design, as each job that runs has its own

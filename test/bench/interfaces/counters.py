@@ -15,7 +15,7 @@ TYPE_SOFTWARE, TYPE_TRACEPOINT, TASK_CLOCK = 1, 2, 1
 DISABLED, INHERIT, ENABLE_ON_EXEC = 1 << 0, 1 << 1, 1 << 12
 FD_CLOEXEC = 1 << 3
 ATTRIBUTES = struct.Struct("IIQ24xQ16x")  # of struct perf_event_attr: type, size, config and flags
-SYNC_CALLS = "fsync", "fdatasync", "syncfs"
+SYNC_CALLS = "fsync", "fdatasync", "syncfs", "sync"
 TRACING = Path("/run/tracing")
 HAS_ENDED = FileNotFoundError, ProcessLookupError
 

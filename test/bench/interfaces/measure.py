@@ -100,6 +100,14 @@ class Run:
         if not (self.objects.directory / self.objects.fill(self.case.leaves)).exists():
             raise CaseFailure(f"it did not write {self.case.leaves}: {self.output()[-600:]}")
 
+    def check_jobs(self) -> None:
+        """Call it after the measurement. A command that selects no jobs succeeds too."""
+        if not self.case.leaves_state:
+            return
+        rows = self.objects.bed.scheduler.rows("jobs", "--all", "--limit=0", f"--name={self.objects.name}")
+        if (states := {row["state"] for row in rows}) != {self.case.leaves_state}:
+            raise CaseFailure(f"its jobs are {sorted(states)}, and not all {self.case.leaves_state}")
+
     async def measure(self, everything: Counters) -> Cost:
         link = relay.Relay(everything)
         earlier_bytes = size_of_files(self.objects.directory)

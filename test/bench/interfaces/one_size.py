@@ -34,7 +34,7 @@ def hide_installation(lab: cluster.Lab) -> None:
     for name in "etc", "overlay":
         Path("/run", name).mkdir()
     cluster.run("mount", "-t", "overlay", "-o", "lowerdir=/etc,upperdir=/run/etc,workdir=/run/overlay", "none", "/etc")
-    shutil.rmtree("/etc/witan", ignore_errors=True)
+    cluster.run("rm", "-rf", "/etc/witan")  # it may be a link
     cluster.run("mount", "-t", "tmpfs", "none", "/var/lib")
     os.environ["HOME"] = str(lab.base)
 
@@ -44,7 +44,9 @@ def measure(case: Case, bed: Testbed, everything: counters.Counters) -> Cost:
         bed.convert_to_secure_mode()
     objects = NodeObjects(bed)
     with objects.cleanup:
-        cost = asyncio.run(Run(case, objects).measure(everything))
+        run = Run(case, objects)
+        cost = asyncio.run(run.measure(everything))
+        run.check_jobs()
     shutil.rmtree(objects.home)
     return cost
 

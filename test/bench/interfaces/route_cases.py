@@ -13,7 +13,7 @@ NOT_RUN = {
 }
 
 JOBS = [
-    route("GET /v1/jobs", shows="items"),
+    route("GET /v1/jobs", given="$queued_job", shows="$name"),
     route("GET /v1/jobs?state=executing", given="$running_job", shows="$name"),
     route("GET /v1/jobs?name=$name", given="$queued_job", shows="$name"),
     route("GET /v1/jobs?array=$ended_array&limit=1000", shows="$name"),
@@ -39,9 +39,9 @@ JOBS = [
     route("DELETE /v1/jobs/$ended_array/files"),
     route("POST /v1/jobs/$ended_array/files/confirm?receipt=$files_receipt"),
     route("POST /v1/uploads @$content", shows='"id"'),
-    route("POST /v1/jobs/$queued_array/cancel"),
-    route("POST /v1/jobs/$queued_job/stop"),
-    route("POST /v1/jobs/$stopped_job/resume"),
+    route("POST /v1/jobs/$queued_array/cancel", leaves_state="cancelled"),
+    route("POST /v1/jobs/$queued_job/stop", leaves_state="stopped"),
+    route("POST /v1/jobs/$stopped_job/resume", leaves_state="queued"),
     route("POST /v1/jobs/$running_job/abort"),
     route("POST /v1/jobs/$failed_job/retry"),
     route("POST /v1/jobs/$running_job/requeue"),
@@ -55,7 +55,7 @@ RECORDS = [
     route('PATCH /v1/windows/$window {"reason": "UPS"}'),
     route("DELETE /v1/windows/$window"),
     route("GET /v1/windows/$window/jobs", shows="items"),
-    route("GET /v1/groups", shows="policy"),
+    route("GET /v1/groups", shows="disk=ssd|row=0"),
     route("GET /v1/groups/$group", shows="$name"),
     route('PUT /v1/groups/$name {"constraints": ["disk=ssd"]}'),
     route('PATCH /v1/groups/$group {"max_active": 3}'),
