@@ -25,6 +25,7 @@
  * history. Reading a record costs more, and more again if it is large. */
 #define PAGE_BUDGET      16384u
 #define RECORD_COST      8u
+#define OWNER_COST       2u
 #define BYTES_PER_COST   256u
 
 #define ERROR_BAD_CURSOR "invalid cursor: it has the wrong length"
@@ -155,8 +156,34 @@ static bool may_match_state(const struct scan *scan, const struct job_entry *ent
 	return (scan->states & 1u << entry->state) || may_show_other_state(scan, entry);
 }
 
+static bool matches_owner(struct scan *scan, uint32_t uid, const char *login, const char *account)
+{
+	struct bytes users = scan->args->users, user;
+
+	scan->cost += scan->page->query.user[0] ? OWNER_COST : 0;
+	if (!rpc_page_matches_owner(scan->d->map, &scan->page->query, uid, login, account))
+		return false;
+	if (users.len == 0)
+		return true;
+	for (struct listing_query query = {0}; take_item(&users, &user); scan->cost++)
+		if (user.len > 0 && bytes_to_string(user, query.user, sizeof(query.user)) &&
+		    rpc_page_matches_owner(scan->d->map, &query, uid, login, account))
+			return true;
+	return false;
+}
+
+/* The flow of a job that has not ended names the same submitter as its record. */
+static bool may_match_owner(struct scan *scan, const struct job_entry *entry)
+{
+	if (!entry->flow || (!scan->page->query.user[0] && scan->args->users.len == 0))
+		return true;
+	const struct job_author *submitter = &entry->flow->authors.submitter;
+
+	return matches_owner(scan, submitter->uid, submitter->login, submitter->account);
+}
+
 /* Returns false if the index alone shows that the job does not match. */
-static bool may_match(const struct scan *scan, const struct job_entry *entry)
+static bool may_match(struct scan *scan, const struct job_entry *entry)
 {
 	const struct job_index *index = &scan->d->jobs;
 	const struct array_state *parent = job_index_parent_array(index, entry);
@@ -167,7 +194,7 @@ static bool may_match(const struct scan *scan, const struct job_entry *entry)
 			: parent && !scan->page->query.worker[0])
 		return false;
 	return (entry->pending_token || !scan->excludes_hash[entry->name_hash]) &&
-	       may_match_state(scan, entry);
+	       may_match_state(scan, entry) && may_match_owner(scan, entry);
 }
 
 static bool is_wanted_worker(const struct scan *scan, struct id id)
@@ -233,20 +260,6 @@ static bool matches_state(const struct scan *scan, const struct job_view *view)
 		(scan->states & 1u << job_state_for_actions(&view->job)));
 }
 
-static bool matches_users(struct scan *scan, const struct job *job)
-{
-	struct bytes users = scan->args->users, user;
-
-	if (users.len == 0)
-		return true;
-	for (struct listing_query query = {0}; take_item(&users, &user); scan->cost++)
-		if (user.len > 0 && bytes_to_string(user, query.user, sizeof(query.user)) &&
-		    rpc_page_matches_owner(scan->d->map, &query, job->uid, job->owner,
-					   job->account))
-			return true;
-	return false;
-}
-
 /* A failed array may have elements that have not ended. */
 static bool has_ended_before(const struct job *job, uint64_t wall_us)
 {
@@ -272,8 +285,7 @@ static bool matches_except_state(struct scan *scan, const struct job_view *view)
 	       (args->titles.len == 0 || is_listed(args->titles, job_title(job))) &&
 	       is_listed(args->groups, bytes_str(job->spec.group)) &&
 	       !has_ended_before(job, args->ended_since_us) &&
-	       rpc_page_matches_owner(scan->d->map, query, job->uid, job->owner, job->account) &&
-	       matches_users(scan, job) &&
+	       matches_owner(scan, job->uid, job->owner, job->account) &&
 	       (!query->worker[0] || matches_worker(scan, view->entry, job)) &&
 	       (!query->search[0] || matches_search(scan->d, job, query->search));
 }
