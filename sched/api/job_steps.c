@@ -2,13 +2,15 @@
 #include "sched/api/job_steps.h"
 
 #include <string.h>
+#include <sys/param.h>
 
 #include "core/base/text.h"
 #include "sched/job/parallel_steps.h"
 
-struct step_result job_status_last_attempt(const struct job_status *status, uint32_t step)
+/* `result` is the step's recorded one. */
+static struct step_result latest_attempt(const struct job_status *status, uint32_t step,
+					 struct step_result result)
 {
-	struct step_result result = step_results_at(status->step_results, step);
 	bool current = step == status->step && !id_is_none(status->worker) &&
 		       (job_state_is_assigned(status->state) || status->step_count == 1);
 	struct parallel_step parallel;
@@ -22,6 +24,23 @@ struct step_result job_status_last_attempt(const struct job_status *status, uint
 	if (current && status->attempt > result.attempt)
 		result = (struct step_result){.worker = status->worker, .attempt = status->attempt};
 	return result;
+}
+
+struct step_result job_status_last_attempt(const struct job_status *status, uint32_t step)
+{
+	return latest_attempt(status, step, step_results_at(status->step_results, step));
+}
+
+uint32_t job_status_last_attempts(const struct job_status *status,
+				  struct step_result out[STEPS_MAX])
+{
+	const uint32_t recorded_count = step_results_list(status->step_results, out);
+	const uint32_t count = MIN(status->step_count, STEPS_MAX);
+
+	for (uint32_t step = 0; step < count; step++)
+		out[step] = latest_attempt(
+			status, step, step < recorded_count ? out[step] : (struct step_result){0});
+	return count;
 }
 
 bool job_status_parallel_step_is_active(const struct job_status *status, uint32_t step)

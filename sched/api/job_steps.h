@@ -7,6 +7,9 @@
 
 /* The step's latest attempt, running or recorded. Its number is 0 if the step never started. */
 struct step_result job_status_last_attempt(const struct job_status *status, uint32_t step);
+/* The same for all steps, in one pass. Returns their number. */
+uint32_t job_status_last_attempts(const struct job_status *status,
+				  struct step_result out[STEPS_MAX]);
 /* Whether the step is in the current parallel block and has not ended. */
 bool job_status_parallel_step_is_active(const struct job_status *status, uint32_t step);
 /* The current step, or the last one before it that has started. */

@@ -64,19 +64,36 @@ static uint32_t last_attempt(const struct output_attempts *a, uint32_t step)
 	return MAX(reported_attempt(a, step), find_unreported(a, step).number);
 }
 
+/* last_attempt() for all steps. That decodes the earlier steps' results in each call. */
+static uint32_t list_last_attempts(const struct output_attempts *a, uint32_t out[STEPS_MAX])
+{
+	struct step_result reported[STEPS_MAX];
+	const uint32_t count = job_status_last_attempts(a->status, reported);
+
+	for (uint32_t step = 0; step < count; step++) {
+		const uint32_t unreported = find_unreported(a, step).number;
+
+		out[step] = MAX(reported[step].attempt, unreported);
+	}
+	return count;
+}
+
 /* The highest among the last attempts of the steps before `end`. */
 static uint32_t last_attempt_before(const struct output_attempts *a, uint32_t end)
 {
-	uint32_t highest = 0;
+	uint32_t last[STEPS_MAX], highest = 0;
+	const uint32_t count = list_last_attempts(a, last);
 
-	for (uint32_t step = 0; step < MIN(end, a->status->step_count); step++)
-		highest = MAX(highest, last_attempt(a, step));
+	for (uint32_t step = 0; step < MIN(end, count); step++)
+		highest = MAX(highest, last[step]);
 	return highest;
 }
 
 static uint32_t highest_attempt(const struct output_attempts *a)
 {
-	return MAX(a->status->attempt, last_attempt_before(a, a->status->step_count));
+	const uint32_t of_steps = last_attempt_before(a, a->status->step_count);
+
+	return MAX(a->status->attempt, of_steps);
 }
 
 static bool has_one_step(const struct output_attempts *a)
@@ -321,8 +338,11 @@ static uint32_t first_candidate(const struct output_attempts *a)
 	if (status->is_gang)
 		return last_attempt(a, 0) > a->at.attempt ? 0 : a->at.step;
 	/* The job may have started over, and caught up again, since the reader last looked. */
-	for (uint32_t step = 0; step < a->at.step; step++)
-		if (last_attempt(a, step) > a->highest_attempt)
+	uint32_t last[STEPS_MAX];
+	const uint32_t count = list_last_attempts(a, last);
+
+	for (uint32_t step = 0; step < MIN(a->at.step, count); step++)
+		if (last[step] > a->highest_attempt)
 			return step;
 	if (job_state_is_ended(status->state) ||
 	    parallel_steps_find(status->parallel_steps, a->at.step, &parallel))
