@@ -351,6 +351,28 @@ static void abandon_attempt(struct job_output *r)
 		give_up(r, BYTES("the attempt's worker became unreachable"), true);
 }
 
+static bool has_later_step_started(const struct job_output *r)
+{
+	const struct job_status *status = r->attempts.status;
+
+	for (uint32_t step = r->attempts.at.step + 1; step < status->step_count; step++)
+		if (job_status_last_attempt(status, step).attempt > 0)
+			return true;
+	return false;
+}
+
+/* Its worker has no files. The read of the later step takes the hold that this one would. */
+static bool is_earlier_silent_step(const struct job_output *r)
+{
+	const struct job_status *status = r->attempts.status;
+	const struct step_result result =
+		step_results_at(status->step_results, r->attempts.at.step);
+
+	return result.state == STEP_SUCCEEDED && result.attempt == r->attempts.at.attempt &&
+	       result.out_size + result.err_size == 0 && !status->is_gang &&
+	       !r->attempts.selection->step[0] && has_later_step_started(r);
+}
+
 /* End the attempt if the status alone decides it. */
 static void apply_status(struct job_output *r)
 {
@@ -358,7 +380,7 @@ static void apply_status(struct job_output *r)
 
 	if (attempts->selection->follow && output_attempts_is_live(attempts))
 		r->sighting = attempts->status->unknown ? SIGHTING_UNREACHABLE : SIGHTING_LIVE;
-	else if (record_replaces_worker(r))
+	else if (record_replaces_worker(r) || is_earlier_silent_step(r))
 		give_up(r, BYTES(""), false); /* nothing is lost */
 	else if (r->sighting == SIGHTING_UNREACHABLE && output_attempts_is_superseded(attempts))
 		abandon_attempt(r);
@@ -389,16 +411,6 @@ static enum job_output_action next_probe(struct job_output *r, uint64_t now_us,
 		r->search.is_incomplete);
 	move_to(r, OUTPUT_BETWEEN_ATTEMPTS);
 	return OUTPUT_ATTEMPT_ENDED;
-}
-
-static bool has_later_step_started(const struct job_output *r)
-{
-	const struct job_status *status = r->attempts.status;
-
-	for (uint32_t step = r->attempts.at.step + 1; step < status->step_count; step++)
-		if (job_status_last_attempt(status, step).attempt > 0)
-			return true;
-	return false;
 }
 
 /* Each task of a multi-node job has a reader of its own, or is read in turn without following. */
@@ -703,6 +715,11 @@ void job_output_skip(struct job_output *r, const uint64_t offset[STREAM_COUNT])
 {
 	start_merge(r, (struct merge_start){.tail_bytes = UINT64_MAX,
 					    .offset = {offset[STREAM_OUT], offset[STREAM_ERR]}});
+}
+
+void job_output_pass_attempt(struct job_output *r)
+{
+	move_to(r, OUTPUT_DRAINED);
 }
 
 void job_output_rewind(struct job_output *r, uint64_t tail_bytes)

@@ -111,5 +111,7 @@ bool job_output_release(const struct job_output *r, struct job_output_request *r
 void job_output_reset_requests(struct job_output *r);
 /* Right after OUTPUT_ATTEMPT_BEGAN: the driver has the attempt's output up to here. */
 void job_output_skip(struct job_output *r, const uint64_t offset[STREAM_COUNT]);
+/* After a request for an attempt's output: go on to the next attempt without the response. */
+void job_output_pass_attempt(struct job_output *r);
 /* Read the current attempt again, from `tail_bytes` before its end. It may have just ended. */
 void job_output_rewind(struct job_output *r, uint64_t tail_bytes);

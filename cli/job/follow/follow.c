@@ -1,7 +1,6 @@
 /* Follows a job: tracks its status, and drives a reader of its output (sched/api/job_output.h). */
 #include "cli/job/follow/follow.h"
 
-#include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,7 +12,9 @@
 #include "cli/client/arguments.h"
 #include "cli/client/failover.h"
 #include "cli/job/follow/early_output.h"
+#include "cli/job/follow/follow_selection.h"
 #include "cli/job/follow/open_holds.h"
+#include "cli/job/follow/output_prefetch.h"
 #include "cli/job/follow/printer.h"
 #include "cli/job/follow/progress.h"
 #include "core/base/bytes_ops.h"
@@ -31,11 +32,7 @@
 /* In flight for one follower. Only a search for a worker needs more than TASK_REQUESTS_MAX. */
 #define REQUESTS_MAX      32u
 #define TASK_REQUESTS_MAX (MERGE_WINDOW + 1)
-/* --tail reads at least this much, and eight times more each time it finds too few lines. */
-#define TAIL_BYTES_MIN          (64u << 10)
-#define TAIL_BYTES_MAX          (PRINTER_BUFFER_MAX / 4 * 3)
-#define BYTES_PER_LINE_ESTIMATE 128u
-#define NOTICE_MAX              512u
+#define NOTICE_MAX        512u
 
 struct pending_request {
 	uint64_t request_id; /* 0 if the slot is free */
@@ -55,6 +52,7 @@ struct follower {
 	struct job_output reader;    /* once there is a status */
 	enum output_refusal refusal; /* of the selection */
 	bool reader_ended;
+	struct prefetch *prefetch; /* of the steps that had ended at first; may be NULL */
 	struct pending_request requests[REQUESTS_MAX];
 	struct job_output_request release; /* of the hold that the last attempt has left, if any */
 	bool has_release;
@@ -235,10 +233,30 @@ static uint64_t send_request(struct follower *f, const struct job_output_request
 	return id;
 }
 
-/* A hold on the same worker moves on with the next request. */
+/* Whether the reader comes back to the worker without waiting for a step. */
+static bool returns_to_worker(const struct follower *f, struct id worker)
+{
+	struct step_result last[STEPS_MAX];
+
+	if (!output_prefetch_has_steps(&f->selection, &f->status) || f->selection.attempt > 0)
+		return false;
+	const uint32_t count = job_status_last_attempts(&f->status, last);
+
+	for (uint32_t step = f->reader.attempts.at.step; step < count; step++) {
+		if (last[step].state == STEP_PENDING ||
+		    job_status_parallel_step_is_active(&f->status, step))
+			return false;
+		if (last[step].attempt > 0 && id_equal(last[step].worker, worker))
+			return true;
+	}
+	return false;
+}
+
+/* A hold on the same worker moves on with the next request. A prefetched step takes no new hold. */
 static void release_earlier_worker(struct follower *f)
 {
-	if (f->has_release && !id_equal(f->release.node, f->reader.worker))
+	if (f->has_release && !id_equal(f->release.node, f->reader.worker) &&
+	    !returns_to_worker(f, f->release.node))
 		(void)send_request(f, &f->release);
 	f->has_release = false;
 }
@@ -289,6 +307,20 @@ static void drive_reader(struct follower *f)
 	}
 }
 
+/* No request may be in flight. A batch of elements has a prefetch of its own. */
+static void prefetch_steps(struct follower *f)
+{
+	struct output_prefetch output = {0};
+
+	if (!output_prefetch_has_steps(&f->selection, &f->status) ||
+	    f->client->prefetched.count > 0)
+		return;
+	f->prefetch = prefetch_open(f->client);
+	output_prefetch_start(&output, f->prefetch, f->options, &f->status);
+	prefetch_run(f->prefetch);
+	output_prefetch_fini(&output);
+}
+
 static void start_reader(struct follower *f)
 {
 	const struct output_sink sink = {{f, on_data, on_gap}, on_loss};
@@ -296,6 +328,8 @@ static void start_reader(struct follower *f)
 	if (!f->status.is_array)
 		f->refusal = job_output_init(&f->reader, &f->selection, &f->status, sink);
 	f->reader_ended = f->status.is_array || f->refusal != OUTPUT_ACCEPTED;
+	if (!f->reader_ended)
+		prefetch_steps(f);
 }
 
 /* --- responses --- */
@@ -545,36 +579,6 @@ static int follow_loop(struct follower *all, uint32_t count)
 	return report_refusal(all);
 }
 
-/* The same for each call in this process. The tasks of a job, whose steps are numbers, differ. */
-static uint64_t reader_id(const char *step)
-{
-	static uint64_t base;
-
-	if (base == 0)
-		base = (uint64_t)(randombytes_random() | 1) << 32;
-	return base + (uint32_t)strtoul(step, NULL, 10);
-}
-
-struct output_selection follow_selection(const struct follow_options *options)
-{
-	const uint64_t estimate =
-		min_u64(options->tail_lines, TAIL_BYTES_MAX / BYTES_PER_LINE_ESTIMATE) *
-		BYTES_PER_LINE_ESTIMATE;
-
-	return (struct output_selection){
-		.step = options->step,
-		.attempt = options->attempt,
-		.follow = options->until_end,
-		.skip_stream = {options->skip_stream[STREAM_OUT], options->skip_stream[STREAM_ERR]},
-		.needs_times = options->timestamps,
-		.tail = options->tail,
-		.tail_bytes = max_u64(estimate, TAIL_BYTES_MIN),
-		.since_us = options->since_us,
-		.reader = reader_id(options->step),
-		.hold_s = OUTPUT_HOLD_MAX_S,
-		.silent_workers = options->silent_workers};
-}
-
 static void follower_init(struct follower *f, struct client *c,
 			  const struct follow_options *options)
 {
@@ -601,6 +605,8 @@ int follow_exit_code(const struct follow_result *result)
 
 static void follower_fini(struct follower *f)
 {
+	if (f->prefetch)
+		prefetch_close(f->prefetch);
 	job_output_fini(&f->reader);
 	printer_fini(&f->printer);
 	buffer_fini(&f->status_body);

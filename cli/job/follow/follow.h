@@ -72,9 +72,6 @@ static inline bool follow_has_gap(const struct follow_result *result)
  * its output is incomplete. */
 int follow_exit_code(const struct follow_result *result);
 
-/* What follow_job() asks its reader for. */
-struct output_selection follow_selection(const struct follow_options *options);
-
 /* Returns the status of following, not of the job: EXIT_OK with `out` filled in, EXIT_UNAVAILABLE
  * if the local node is gone, EXIT_ERROR if the job is no longer known (both with c->error set),
  * EXIT_USAGE after reporting an unknown step, or EXIT_INTERRUPTED. Without `until_end`, it also fails
