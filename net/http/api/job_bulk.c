@@ -27,8 +27,7 @@ static API_SCHEMA(
 	FIELD("ids", STRING,
 	      "Instead of filters. The result names these jobs in the same way, and counts "
 	      "one that has ended as refused",
-	      .list = true, .min = 1, .max = JOB_REF_LEN, .min_items = 1,
-	      .max_items = API_PAGE_MAX));
+	      .list = true, .min = 1, .max = JOB_REF_LEN, .max_items = API_PAGE_MAX));
 
 static API_SCHEMA(refusal_schema, "JobRefusal", NULL,
 		  FIELD("id", STRING, "The job's id", .required = true),
@@ -212,9 +211,11 @@ static bool check_filters(struct api_call *call, const struct listing_query *que
 	     at = json_object_iter_next(call->input, at)) {
 		const json_t *value = json_object_iter_value(at);
 		const char *name = json_object_iter_key(at);
+		const bool is_empty = json_is_array(value) ? json_array_size(value) == 0
+							   : json_is_string(value) &&
+								     json_string_length(value) == 0;
 
-		if (json_is_string(value) && json_string_length(value) == 0 &&
-		    strcmp(name, "cursor") != 0)
+		if (is_empty && strcmp(name, "cursor") != 0)
 			return api_fail(call, 400, name, "`%s` must not be empty", name);
 	}
 	return listing_query_has_filter(query) || value_bool(call->input, "all") ||
@@ -247,6 +248,8 @@ static void select_jobs(struct api_call *call, struct bytes body)
 	call->failed = NULL;
 	if (!value_has(call->input, "ids"))
 		list_matching(call);
+	else if (!value_has_content(call->input, "ids"))
+		api_fail(call, 400, "ids", "`ids` must not be empty");
 	else if (json_object_size(call->input) > 1)
 		api_fail(call, 400, "ids", "`ids` cannot be combined with query parameters");
 	else
