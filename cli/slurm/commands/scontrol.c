@@ -73,11 +73,12 @@ static bool handle_change(void *context, uint32_t item, const struct rpc_respons
 	struct changes *changes = context;
 	const char *id = changes->items[item].id;
 
-	if (response->code == EXIT_OK)
-		set_warning_print(id, response->body);
-	else
+	if (response->code != EXIT_OK)
 		changes->code = slurm_fail("cannot %s job %s: %s", changes->verb, id,
 					   slurm_copy(response->error));
+	/* A release warns of an array's held elements, which later items release. */
+	else if (strcmp(changes->verb, "release") != 0)
+		set_warning_print(id, response->body);
 	return true;
 }
 
