@@ -246,7 +246,7 @@ static void what_was_seen_is_state_number_and_flag_or_a_state_alone(void **state
 static void the_questions_come_over(void **state)
 {
 	struct job_wait_request wait = {.prefix = "abc", .cursor = 5, .wait_ms = 6}, wait2;
-	struct job_list_request jobs = {true, 7, true, false, false}, jobs2;
+	struct job_list_request jobs = {.all = true, .limit = 7, .failed_only = true}, jobs2;
 	struct submit_response made = {{{1}}, 8, ""}, made2;
 	char prefix[JOB_REF_LEN + 1];
 	struct buffer b;
