@@ -7,32 +7,14 @@
 #include "cli/base/clock.h"
 #include "cli/base/fail.h"
 #include "cli/client/failover.h"
-#include "cli/client/prefetch.h"
 #include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "core/base/text.h"
-#include "core/proto/listing_page.h"
 #include "sched/api/job_columns.h"
 
 #define DEFAULT_TIMEOUT_MS 10000
 /* A row repeats parts of its record, and all records together fit in STATE_MAX. */
 #define JOINED_MAX ((size_t)STATE_MAX * 4)
-
-static void encode_arguments(struct pages *pages, struct buffer *out)
-{
-	pages->query.limit = pages->max_rows ? pages->max_rows - pages->row_count : 0;
-	must_ok(listing_query_encode((uint8_t)pages->method, pages->arguments, &pages->query, out));
-}
-
-void pages_prefetch_next(struct pages *pages, struct prefetch *prefetch)
-{
-	AUTO_BUFFER arguments = BUFFER_INIT(pages->arguments.len + LISTING_QUERY_MAX);
-
-	encode_arguments(pages, &arguments);
-	prefetch_add(prefetch, (struct prefetch_request){.method = pages->method,
-							 .arguments = buffer_bytes(&arguments),
-							 .data_size_max = LISTING_PAGE_BYTES});
-}
 
 static int request_page(struct pages *pages, struct client *c, struct bytes *body)
 {
@@ -41,7 +23,9 @@ static int request_page(struct pages *pages, struct client *c, struct bytes *bod
 	AUTO_BUFFER arguments = BUFFER_INIT(pages->arguments.len + LISTING_QUERY_MAX);
 	int code;
 
-	encode_arguments(pages, &arguments);
+	pages->query.limit = pages->max_rows ? pages->max_rows - pages->row_count : 0;
+	must_ok(listing_query_encode((uint8_t)pages->method, pages->arguments, &pages->query,
+				     &arguments));
 	/* Rows may have been printed, so a listing that has begun waits in any case. */
 	do {
 		started_ms = monotonic_ms();

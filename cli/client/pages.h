@@ -23,11 +23,6 @@ struct pages {
 	uint64_t history_start_us; /* as in struct listing_cursor */
 };
 
-struct prefetch;
-
-/* Adds the request that pages_next() would send. */
-void pages_prefetch_next(struct pages *pages, struct prefetch *prefetch);
-
 /* These return the exit code, with the client's `error` set on failure. After the first page, they
  * wait out a change of director. */
 

@@ -7,8 +7,8 @@
 static bool takes_lists(enum rpc_method method)
 {
 	static const enum rpc_method methods[] = {
-		RPC_JOB,        RPC_JOB_FIND,    RPC_JOB_WAIT, RPC_JOB_CANCEL,
-		RPC_JOB_ACTION, RPC_JOB_REQUEUE, RPC_JOB_SET,  RPC_RESULTS_DELETE};
+		RPC_JOB,         RPC_JOB_FIND, RPC_JOB_WAIT,       RPC_JOB_CANCEL, RPC_JOB_ACTION,
+		RPC_JOB_REQUEUE, RPC_JOB_SET,  RPC_RESULTS_DELETE, RPC_GROUP};
 
 	for (size_t i = 0; i < sizeof(methods) / sizeof(*methods); i++)
 		if (methods[i] == method)

@@ -1,4 +1,4 @@
-/* A request that stands for several requests of one method, each for one job.
+/* A request that stands for several requests of one method, each for one job or group.
  *
  *     arguments: [true, [arguments as bin, ...]]
  *     response:  [[[position, rpc_response as bin], ...]]

@@ -169,7 +169,10 @@ static struct words select_nodes(const struct settings *s)
 	if (!s->partition)
 		return names;
 	const struct slurm_nodes nodes = slurm_nodes_read();
-	const struct slurm_nodes members = slurm_partition_read_nodes(s->partition, &nodes);
+	struct words partition = {0};
+
+	words_add(&partition, s->partition);
+	const struct slurm_nodes members = slurm_partitions_read_nodes(&partition, &nodes)[0];
 
 	if (members.count == 0)
 		exit(slurm_fail("partition %s does not exist, or has no nodes", s->partition));

@@ -7,7 +7,6 @@
 #include <sys/param.h>
 
 #include "cli/client/arguments.h"
-#include "cli/client/prefetch.h"
 #include "cli/slurm/cluster.h"
 #include "cli/slurm/listings/node_problems.h"
 #include "cli/slurm/listings/time_format.h"
@@ -273,15 +272,54 @@ struct words slurm_partitions_read(void)
 	return names;
 }
 
-static struct pages candidate_pages(const char *partition)
+/* A group's listing has all workers, with the members first. */
+struct member_list {
+	struct group_request group;
+	struct words ids;
+	const char *cursor; /* NULL unless more members may follow */
+};
+
+static void add_member_ids(struct member_list *list, const struct table *page)
 {
-	struct group_request group = {0};
+	const uint32_t earlier_count = list->ids.count;
 
-	snprintf(group.name, sizeof(group.name), "%s", partition);
-	const struct bytes arguments = ARGUMENTS(group_request_encode, &group);
+	for (uint32_t row = 0; row < page->row_count; row++)
+		if (number(page, row, CANDIDATE_FITS))
+			words_add(&list->ids, text(page, row, CANDIDATE_ID));
+	const bool has_only_members = list->ids.count - earlier_count == page->row_count;
 
-	return (struct pages){.method = RPC_GROUP,
-			      .arguments = bytes_of(slurm_copy(arguments), arguments.len)};
+	list->cursor = has_only_members && page->next.len > 0 ? slurm_copy(page->next) : NULL;
+}
+
+static enum err encode_group(void *context, uint32_t item, struct buffer *arguments)
+{
+	const struct member_list *lists = context;
+
+	return group_request_encode(&lists[item].group, arguments);
+}
+
+static bool handle_first_page(void *context, uint32_t item, const struct rpc_response *response)
+{
+	struct member_list *lists = context;
+	AUTO_TABLE page = {0};
+
+	if (slurm_response_table(*response, &page))
+		add_member_ids(&lists[item], &page);
+	return true;
+}
+
+static void read_later_pages(struct member_list *list)
+{
+	while (list->cursor) {
+		struct pages pages = {.method = RPC_GROUP,
+				      .arguments = ARGUMENTS(group_request_encode, &list->group)};
+		AUTO_TABLE page = {0};
+
+		snprintf(pages.query.cursor, sizeof(pages.query.cursor), "%s", list->cursor);
+		if (!slurm_read_page(&pages, &page))
+			return;
+		add_member_ids(list, &page);
+	}
 }
 
 static int compare_ids(const void *left, const void *right)
@@ -289,33 +327,14 @@ static int compare_ids(const void *left, const void *right)
 	return strcmp(*(const char *const *)left, *(const char *const *)right);
 }
 
-/* Sorted. The listing has all workers, with the members first. */
-static struct words read_member_ids(const char *partition)
+static struct slurm_nodes find_members(struct member_list *list, const struct slurm_nodes *all)
 {
-	struct pages pages = candidate_pages(partition);
-	struct words ids = {0};
-
-	while (!pages.done && ids.count == pages.row_count) {
-		AUTO_TABLE page = {0};
-
-		if (!slurm_read_page(&pages, &page))
-			return (struct words){0};
-		for (uint32_t row = 0; row < page.row_count; row++)
-			if (number(&page, row, CANDIDATE_FITS))
-				words_add(&ids, text(&page, row, CANDIDATE_ID));
-	}
-	if (ids.count > 1)
-		qsort(ids.items, ids.count, sizeof(*ids.items), compare_ids);
-	return ids;
-}
-
-struct slurm_nodes slurm_partition_read_nodes(const char *name, const struct slurm_nodes *all)
-{
-	if (strcmp(name, SLURM_DEFAULT_PARTITION) == 0)
-		return *all;
-	const struct words ids = read_member_ids(name);
+	read_later_pages(list);
+	const struct words ids = list->ids;
 	struct slurm_nodes members = {.items = slurm_allocate(ids.count, sizeof(*all->items))};
 
+	if (ids.count > 1)
+		qsort(ids.items, ids.count, sizeof(*ids.items), compare_ids);
 	for (uint32_t i = 0; i < all->count && members.count < ids.count; i++)
 		if (bsearch(&all->items[i].id, ids.items, ids.count, sizeof(*ids.items),
 			    compare_ids))
@@ -327,17 +346,24 @@ struct slurm_nodes *slurm_partitions_read_nodes(const struct words *names,
 						const struct slurm_nodes *all)
 {
 	struct slurm_nodes *members = slurm_allocate(names->count, sizeof(*members));
-	struct prefetch *prefetch = prefetch_open(slurm_client());
+	struct member_list *lists = slurm_allocate(names->count, sizeof(*lists));
+	struct pipeline requests = {.method = RPC_GROUP,
+				    .context = lists,
+				    .encode = encode_group,
+				    .handle = handle_first_page};
 
 	for (uint32_t i = 0; i < names->count; i++) {
-		struct pages pages = candidate_pages(names->items[i]);
+		if (strcmp(names->items[i], SLURM_DEFAULT_PARTITION) == 0)
+			continue;
+		struct group_request *group = &lists[requests.item_count++].group;
 
-		if (strcmp(names->items[i], SLURM_DEFAULT_PARTITION) != 0)
-			pages_prefetch_next(&pages, prefetch);
+		snprintf(group->name, sizeof(group->name), "%s", names->items[i]);
 	}
-	prefetch_run(prefetch);
-	for (uint32_t i = 0; i < names->count; i++)
-		members[i] = slurm_partition_read_nodes(names->items[i], all);
-	prefetch_close(prefetch);
+	slurm_try_each(&requests);
+	for (uint32_t i = 0; i < names->count; i++) {
+		const bool is_default = strcmp(names->items[i], SLURM_DEFAULT_PARTITION) == 0;
+
+		members[i] = is_default ? *all : find_members(lists++, all);
+	}
 	return members;
 }

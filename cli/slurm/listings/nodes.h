@@ -53,7 +53,6 @@ const char *slurm_node_gres(const struct slurm_node_info *node);
 
 /* The default one comes first. */
 struct words slurm_partitions_read(void);
-struct slurm_nodes slurm_partition_read_nodes(const char *name, const struct slurm_nodes *all);
-/* The same for each of `names`, in shared round trips. */
+/* The nodes of each partition, in the order of `names`. One that does not exist has none. */
 struct slurm_nodes *slurm_partitions_read_nodes(const struct words *names,
 						const struct slurm_nodes *all);

@@ -123,7 +123,7 @@ struct director {
 	/* Counters only; director_stats() computes the gauges. */
 	struct director_stats stats;
 	struct job_stats job_stats;
-	uint64_t searched_count; /* jobs and elements that were examined to find a name or an id */
+	uint64_t searched_count; /* jobs, elements and workers that requests have examined */
 };
 
 /* Encode a message that is known to fit, and yield its bytes. They borrow the scratch buffer. */

@@ -119,6 +119,7 @@ static void list_workers(struct director *d, const struct rpc_request *request, 
 	const bool may_start = failover_may_assign(d) && !worker_group_is_full(group) &&
 			       !worker_group_is_full(d->workers.groups[0]);
 
+	d->searched_count += d->workers.count; /* so that a list of these requests is bounded */
 	rpc_list_candidates(d, request, &requirements,
 			    may_start ? placement_select(&d->workers, &requirements) : NULL,
 			    summary, reply);
