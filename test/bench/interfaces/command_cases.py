@@ -29,7 +29,8 @@ JOBS = [
          syncs_grow=True),
     Case("witan run --array 1-$size --results out --download '*.out' -- sh -c '$element_script'", leaves="out",
          syncs_grow=True),
-    Case("witan run --results-of $ended_array -- ls -R inputs", shows=r"^$size\.out"),
+    # Each input's pinned copy is a file of its own.
+    Case("witan run --results-of $ended_array -- ls -R inputs", shows=r"^$size\.out", syncs_grow=True),
     Case("witan run service:$service"),
     Case("witan submit --name $name --on disk=tape -- true"),
     Case("witan submit $job_file"),
