@@ -3,13 +3,19 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/magic.h>
 #include <string.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
+#include <sys/vfs.h>
 #include <unistd.h>
 
 #include "core/os/directory.h"
 #include "core/os/fd.h"
+
+#ifndef FUSE_SUPER_MAGIC /* before Linux 5.17 */
+#define FUSE_SUPER_MAGIC 0x65735546
+#endif
 
 #define WRITEBACK_COUNT_MIN 8u
 /* Descriptors that are left for the rest of the process. */
@@ -17,16 +23,19 @@
 
 bool pending_syncs_enter(struct pending_syncs *p, int directory)
 {
+	struct statfs fs;
 	struct stat st;
 
 	if (fstatat(directory, ".", &st, 0) != 0)
 		return false;
-	if (st.st_dev == p->device)
+	/* A directory is added before it changes, so it needs a place. */
+	if (st.st_dev == p->device && !(p->is_fuse && p->count > PENDING_SYNCS_MAX / 2))
 		return true;
 	if (!pending_syncs_flush(p))
 		return false;
 	p->directory_fd = directory_open(directory, ".");
 	p->device = st.st_dev;
+	p->is_fuse = fstatfs(p->directory_fd, &fs) == 0 && fs.f_type == FUSE_SUPER_MAGIC;
 	return true;
 }
 
@@ -56,15 +65,17 @@ static bool add_file(struct pending_syncs *p, int parent, const char *path)
 		return false;
 	if (has_directory(p, &st))
 		return true;
-	if (p->count == PENDING_SYNCS_MAX)
+	if (p->count == PENDING_SYNCS_MAX && !p->is_fuse)
 		return false;
 	const int fd = openat(parent, path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
 
 	if (fd < 0)
 		return false;
-	if (!leaves_spare_descriptors(fd)) {
+	if (p->count == PENDING_SYNCS_MAX || !leaves_spare_descriptors(fd)) {
+		if (p->is_fuse && fsync(fd) != 0 && errno != EINVAL && p->error == 0)
+			p->error = errno;
 		fd_close(fd);
-		return false;
+		return p->is_fuse;
 	}
 	p->files[p->count++] = (struct pending_file){fd, S_ISDIR(st.st_mode) ? st.st_ino : 0};
 	return true;
@@ -89,7 +100,7 @@ static void add_entry(struct pending_syncs *p, int parent, const char *name)
 		pending_syncs_add(p, parent, name);
 }
 
-/* Each level of the recursion takes a place in `files`, which limits its depth. */
+/* Each level of the recursion takes a place in `files`, or on FUSE a descriptor, which limits its depth. */
 void pending_syncs_add_tree(struct pending_syncs *p, int parent, const char *name)
 {
 	pending_syncs_add(p, parent, name);
@@ -149,9 +160,13 @@ static void start_writeback(const struct pending_syncs *p)
 
 static bool sync_all(struct pending_syncs *p)
 {
+	if (p->error != 0) {
+		errno = p->error;
+		return false;
+	}
 	if (!p->needs_file_system && p->count >= WRITEBACK_COUNT_MIN)
 		start_writeback(p);
-	for (size_t i = 0; !p->needs_file_system && i < p->count; i++) {
+	for (size_t i = 0; (p->is_fuse || !p->needs_file_system) && i < p->count; i++) {
 		if (fsync(p->files[i].fd) == 0)
 			continue;
 		if (errno != EINVAL) /* some file systems sync no directories */

@@ -1,6 +1,6 @@
 /* Makes the files and directories that a download has changed durable. A few are synced one by one,
  * because syncing their file system would wait for all that other programs have written. For many,
- * that one call costs far less. Failures set errno. `parent` may be AT_FDCWD. */
+ * that one call costs far less, except on FUSE, which does not pass it on. Failures set errno. `parent` may be AT_FDCWD. */
 #pragma once
 
 #include <stddef.h>
@@ -13,6 +13,8 @@ struct pending_syncs {
 	dev_t device;           /* of the file system being written; 0 if there is none */
 	int directory_fd;       /* a directory in that, or -1 if it cannot be read */
 	bool needs_file_system; /* `files` is incomplete */
+	bool is_fuse;           /* what does not fit in `files` is synced at once */
+	int error;              /* of the first of those syncs that has failed */
 	struct pending_file {
 		int fd;
 		ino_t inode; /* of a directory, so that it is listed once; otherwise 0 */

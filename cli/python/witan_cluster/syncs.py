@@ -1,7 +1,7 @@
 """Makes downloaded files durable, by the rule of core/os/pending_syncs.h.
 
 A few are synced one by one, because syncing their file system would wait for all that other programs have written.
-For many, that one call costs far less.
+For many, that one call costs far less, except on FUSE, which does not pass it on.
 """
 from __future__ import annotations
 
@@ -14,6 +14,7 @@ from pathlib import Path
 from typing import Any, Collection
 
 SINGLE_SYNCS_MAX = 64
+FUSE_SUPER_MAGIC = 0x65735546
 
 
 @functools.lru_cache(maxsize=1)
@@ -36,6 +37,13 @@ def sync_file_system(fd: int) -> None:
         raise OSError(ctypes.get_errno(), os.strerror(ctypes.get_errno()))
 
 
+def is_fuse(fd: int) -> bool:
+    import ctypes
+
+    status = (ctypes.c_long * 32)()  # larger than struct statfs, whose first member is the type
+    return ctypes.CDLL(None).fstatfs(fd, status) == 0 and status[0] == FUSE_SUPER_MAGIC
+
+
 class Syncs:
     def __init__(self, expected_count: int = 0) -> None:
         self._singles_left = SINGLE_SYNCS_MAX if expected_count <= SINGLE_SYNCS_MAX else 0
@@ -48,7 +56,10 @@ class Syncs:
             self._singles_left -= 1
             os.fsync(fd)
         elif (device := os.fstat(fd).st_dev) not in self._fds:
-            self._fds[device] = os.dup(fd)
+            if is_fuse(fd):
+                os.fsync(fd)
+            else:
+                self._fds[device] = os.dup(fd)
 
     def flush(self) -> None:
         for fd in self._fds.values():
