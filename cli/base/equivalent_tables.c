@@ -432,7 +432,7 @@ static const struct equivalent arguments[] = {
 	{"exec", "*",
 	 "it runs on every worker: use `--on node=NAME` for one, or `witan job exec ID -- COMMAND` "
 	 "for a running job"},
-	{"jobs|status", "*",
+	{"status", "*",
 	 "use `witan job show ID` for one job, or `witan jobs --name NAME`, `witan jobs --user "
 	 "USER` or `witan jobs --worker NODE`"},
 	{"workers|members", "*", "it lists them all; `--output wide` adds details"},
