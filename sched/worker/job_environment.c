@@ -122,7 +122,7 @@ static void env_init(struct worker_env *added, const struct assignment *assignme
 		const struct bytes entry = unpack_text(&u, JOB_TEXT_MAX);
 
 		for (uint32_t k = 0; k < DEFAULT_COUNT && entry.len > 0; k++)
-			if (entry.data[0] == default_names[k][0] &&
+			if (entry.data[0] == (uint8_t)default_names[k][0] &&
 			    bytes_has_prefix(entry, bytes_str(default_names[k])))
 				added->is_set_by_job[k] = true;
 	}
