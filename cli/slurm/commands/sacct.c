@@ -269,7 +269,7 @@ static void print_job(void *context, const struct slurm_job *job)
 		job_fields_print(&report->format, job, STYLE_SACCT);
 }
 
-static void warn_of_partial_arrays(const struct slurm_jobs *jobs)
+static const char *describe_partial_arrays(const struct slurm_jobs *jobs)
 {
 	struct words numbers = {0};
 
@@ -278,14 +278,27 @@ static void warn_of_partial_arrays(const struct slurm_jobs *jobs)
 	if (numbers.count < jobs->partial.count)
 		words_add(&numbers,
 			  slurm_printf("and %u more", jobs->partial.count - numbers.count));
-	if (numbers.count > 0)
-		fail(0,
-		     "warning: this listing is incomplete: %s of the elements of %s %s have left "
-		     "the "
-		     "history; `witan job show n%u` counts all elements by outcome",
-		     slurm_decimal(jobs->partial.element_count),
-		     numbers.count == 1 ? "the array" : "the arrays", words_join(&numbers, ", "),
-		     jobs->partial.numbers[0]);
+	return slurm_printf(
+		"this listing is incomplete: %s of the elements of %s %s have left the history; "
+		"`witan job show n%u` counts all elements by outcome, and the settings "
+		"history_jobs and history_failed_jobs limit how many are kept",
+		slurm_decimal(jobs->partial.element_count),
+		numbers.count == 1 ? "the array" : "the arrays", words_join(&numbers, ", "),
+		jobs->partial.numbers[0]);
+}
+
+/* --jobs asks for whole arrays, and any other listing for what the history holds. No rows can stand in
+ * for the elements that have left it: an array only counts them, without their indexes, times or
+ * nodes. Returns the exit code. */
+static int report_missing_jobs(const struct slurm_jobs *jobs, struct period period)
+{
+	if (jobs->ids)
+		return jobs->partial.count > 0 ? slurm_fail("%s", describe_partial_arrays(jobs))
+					       : 0;
+	pages_warn_of_history(jobs->history_start_us, period.start_us);
+	if (jobs->partial.count > 0)
+		fail(0, "warning: %s", describe_partial_arrays(jobs));
+	return 0;
 }
 
 int sacct_run(struct slurm_options *options)
@@ -323,9 +336,6 @@ int sacct_run(struct slurm_options *options)
 		jobs.submitted_until_us = report.period.end_us + 1;
 	(void)slurm_jobs_visit(&jobs, print_job, &report);
 	begin_report(&report);
-	(void)fflush(stdout); /* so that the warnings come last, where a person sees them */
-	if (!slurm_option(options, "jobs"))
-		pages_warn_of_history(jobs.history_start_us, report.period.start_us);
-	warn_of_partial_arrays(&jobs);
-	return 0;
+	(void)fflush(stdout); /* so that the messages come last, where a person sees them */
+	return report_missing_jobs(&jobs, report.period);
 }
