@@ -115,54 +115,92 @@ static int add_time_limit(struct changes *changes, const struct slurm_job *job, 
 	return 0;
 }
 
-static bool is_row_of(const struct slurm_job *row, uint32_t number, const char *index)
+#define NO_INDEX UINT64_MAX
+
+/* A way to name a row. An element has two: its array's number with its index, and its own number. */
+struct row_name {
+	uint32_t number;
+	uint64_t index;
+	struct slurm_job *row;
+};
+
+struct row_names {
+	struct row_name *items; /* sorted, so the folded row of an array comes after its others */
+	uint32_t count;
+};
+
+static int compare_row_names(const void *left, const void *right)
 {
-	if (!index)
-		return row->number == number || row->array_number == number;
-	return row->array_number == number && !row->is_folded && !strcmp(row->indexes, index);
+	const struct row_name *a = left, *b = right;
+
+	if (a->number != b->number)
+		return a->number < b->number ? -1 : 1;
+	return (a->index > b->index) - (a->index < b->index);
+}
+
+static uint32_t count_names_before(const struct row_names *names, const struct row_name *wanted)
+{
+	uint32_t low = 0, high = names->count;
+
+	while (low < high) {
+		const uint32_t middle = low + (high - low) / 2;
+
+		if (compare_row_names(&names->items[middle], wanted) < 0)
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	return low;
 }
 
 /* The rows of a valid id, with a folded one last. */
-static struct slurm_jobs find_rows(const struct slurm_jobs *listed, const char *id)
+static struct slurm_jobs find_rows(const struct row_names *names, const char *id)
 {
-	const char *reference = slurm_job_reference(id), *dot = strchr(reference, '.');
-	const uint32_t number = (uint32_t)strtoul(reference + 1, NULL, 10);
-	const char *index = dot ? dot + 1 : NULL;
-	struct slurm_job *folded = NULL;
+	const char *separator = strchr(id, '_');
+	const uint32_t number = (uint32_t)strtoul(id, NULL, 10);
+	const uint64_t index = separator ? strtoul(separator + 1, NULL, 10) : 0;
+	const struct row_name lowest = {.number = number, .index = index};
+	const struct row_name highest = {.number = number, .index = separator ? index : NO_INDEX};
+	const uint32_t first = count_names_before(names, &lowest);
 	struct slurm_jobs found = {0};
-	uint32_t count = 0;
+	uint32_t end = first;
 
-	for (uint32_t i = 0; i < listed->count; i++)
-		count += is_row_of(listed->items[i], number, index);
-	found.items = slurm_allocate(count, sizeof(struct slurm_job *));
-	for (uint32_t i = 0; i < listed->count; i++) {
-		struct slurm_job *row = listed->items[i];
+	while (end < names->count && compare_row_names(&names->items[end], &highest) <= 0)
+		end++;
+	found.items = slurm_allocate(end - first, sizeof(struct slurm_job *));
+	for (uint32_t i = first; i < end; i++) {
+		struct slurm_job *row = names->items[i].row;
 
-		if (!is_row_of(row, number, index))
-			continue;
-		if (row->is_folded)
-			folded = row;
-		else
-			found.items[found.count++] = row;
-		if (!index && row->array_number == number)
+		found.items[found.count++] = row;
+		if (!separator && row->array_number == number)
 			found.last_array = number;
 	}
-	if (folded)
-		found.items[found.count++] = folded;
 	return found;
 }
 
-static struct slurm_jobs read_rows(const struct words *ids, uint32_t states)
+static struct row_names read_rows(const struct words *ids, uint32_t states)
 {
 	struct slurm_jobs jobs = {.states = states, .ids = words_join(ids, ",")};
 
 	(void)slurm_jobs_read(&jobs);
-	return jobs;
+	struct row_names names = {
+		.items = slurm_allocate(2 * (size_t)jobs.count, sizeof(struct row_name))};
+
+	for (uint32_t i = 0; i < jobs.count; i++) {
+		struct slurm_job *row = jobs.items[i];
+
+		names.items[names.count++] = (struct row_name){row->number, NO_INDEX, row};
+		if (row->array_number && !row->is_folded)
+			names.items[names.count++] = (struct row_name){
+				row->array_number, strtoul(row->indexes, NULL, 10), row};
+	}
+	qsort(names.items, names.count, sizeof(*names.items), compare_row_names);
+	return names;
 }
 
 struct named_rows {
-	struct slurm_jobs wanted; /* those that the action can apply to */
-	struct slurm_jobs others; /* of the ids without such a row, to tell ended from unknown */
+	struct row_names wanted; /* those that the action can apply to */
+	struct row_names others; /* of the ids without such a row, to tell ended from unknown */
 };
 
 static struct named_rows read_named_rows(const struct words *ids, uint32_t states)
@@ -232,12 +270,16 @@ static int add_job(struct changes *changes, const struct named_rows *rows, const
 /* `limit` is NULL unless the verb is update. */
 static int change_jobs(const char *verb, const char *list, const char *limit)
 {
-	const struct words ids = words_split(list, ",");
 	struct changes changes = {.verb = verb, .method = limit ? RPC_JOB_SET : RPC_JOB_ACTION};
 	uint32_t states = SLURM_ACTIVE_STATES;
+	struct words ids = {0};
 	struct words valid = {0}; /* an invalid id ends the list */
-	int code = ids.count > 0 ? 0 : slurm_fail("%s needs a job id", verb);
+	int code = 0;
 
+	if (!slurm_parse_job_ids(list, &ids))
+		return slurm_fail("Invalid job id %s", list);
+	if (ids.count == 0)
+		return slurm_fail("%s needs a job id", verb);
 	if (!strcmp(verb, "requeue")) {
 		changes.method = RPC_JOB_REQUEUE;
 		states = SLURM_ALL_STATES;

@@ -268,17 +268,27 @@ static bool expand_host(const char **text, struct words *names)
 	}
 }
 
-bool slurm_parse_hosts(const char *text, struct words *out)
+static bool expand_list(const char *text, uint32_t count_max, struct words *out)
 {
 	while (text && *(text += strspn(text, ", \n"))) {
 		struct words names = {0};
 
-		if (!expand_host(&text, &names) || out->count + names.count > WORKERS_MAX)
+		if (!expand_host(&text, &names) || out->count + names.count > count_max)
 			return false;
 		for (uint32_t i = 0; i < names.count; i++)
 			words_add(out, names.items[i]);
 	}
 	return true;
+}
+
+bool slurm_parse_hosts(const char *text, struct words *out)
+{
+	return expand_list(text, WORKERS_MAX, out);
+}
+
+bool slurm_parse_job_ids(const char *text, struct words *out)
+{
+	return expand_list(text, JOBS_MAX, out);
 }
 
 const char *slurm_counts_text(const uint32_t *counts, uint32_t count)

@@ -14,6 +14,8 @@ const char *slurm_date_text(uint64_t wall_us);
 
 /* Expand a list such as `a,n[01-03,7]`. */
 bool slurm_parse_hosts(const char *text, struct words *out);
+/* The same for a list such as `7,12_[1-3]`. It does not check the ids themselves. */
+bool slurm_parse_job_ids(const char *text, struct words *out);
 /* Numbers by node, such as `2(x3),1`. */
 const char *slurm_counts_text(const uint32_t *counts, uint32_t count);
 
