@@ -6,6 +6,7 @@
 #include "cli/cmd/commands.h"
 #include "cli/cmd/common.h"
 #include "cli/cmd/job_filter.h"
+#include "cli/cmd/jobs_by_id.h"
 #include "cli/cmd/listing.h"
 #include "cli/view/job_list_view.h"
 #include "sched/api/job_columns.h"
@@ -88,24 +89,7 @@ static int show_unfiltered(struct command_context *ctx, struct pages *pages)
 static bool selects_ended_jobs(const struct command_line *line)
 {
 	return option_is_set(line, "--all") || option_is_set(line, "--failed") ||
-	       option_is_set(line, "--state") || option_is_set(line, "--results") ||
-	       line->argument_count > 0;
-}
-
-/* Prints any error and returns the exit code. */
-static int join_ids(const struct command_line *line, struct buffer *out)
-{
-	for (uint32_t i = 0; i < line->argument_count; i++) {
-		const char *id = line->arguments[i];
-
-		if (!id[0] || strchr(id, ','))
-			return fail(EXIT_USAGE, "`%.64s` is not a job id", id);
-		if ((i > 0 && buffer_append(out, BYTES(",")) != OK) ||
-		    buffer_append(out, bytes_str(id)) != OK)
-			return fail(EXIT_USAGE, "too many ids: together they can have %u KiB",
-				    JOB_LIST_JOBS_SIZE_MAX / 1024);
-	}
-	return EXIT_OK;
+	       option_is_set(line, "--state") || option_is_set(line, "--results");
 }
 
 static int run_jobs(struct command_context *ctx)
@@ -118,20 +102,17 @@ static int run_jobs(struct command_context *ctx)
 	const bool is_single_table =
 		output_format_is_table(ctx->format) && !option_is_set(ctx->line, "--watch");
 	struct pages pages = {.method = RPC_JOBS,
-			      .max_rows = is_single_table ? JOB_LISTING_ROWS_MAX : 0,
-			      .needs_job_selections = has_ids};
-	AUTO_BUFFER ids = BUFFER_INIT(JOB_LIST_JOBS_SIZE_MAX);
+			      .max_rows = is_single_table ? JOB_LISTING_ROWS_MAX : 0};
 	int code = job_filter_parse(ctx, &pages);
 
-	if (code == EXIT_OK)
-		code = join_ids(ctx->line, &ids);
 	if (code != EXIT_OK)
 		return code;
-	request.jobs = buffer_bytes(&ids);
 	pages.query.uses_result_quota = option_is_set(ctx->line, "--results");
+	if (has_ids)
+		return jobs_by_id_show(ctx, request, pages);
 	pages.arguments = ARGUMENTS(job_list_request_encode, &request);
-	if (!has_ids && !option_is_set(ctx->line, "--watch") &&
-	    !option_is_set(ctx->line, "--limit") && !listing_query_has_filter(&pages.query))
+	if (!option_is_set(ctx->line, "--watch") && !option_is_set(ctx->line, "--limit") &&
+	    !listing_query_has_filter(&pages.query))
 		return show_unfiltered(ctx, &pages);
 	code = command_show_pages(ctx, &pages, 0);
 	if (code == EXIT_OK && is_single_table && pages.row_count == 0 && command_screen(ctx) &&

@@ -160,21 +160,28 @@ static int fail_to_read(struct client *c, const struct pages *pages, int code)
 	return fail(code, "%s", c->error);
 }
 
-static int print_table(struct command_context *ctx, struct pages *pages, uint32_t header_columns)
+static int print_whole(struct command_context *ctx, const struct pages *pages, struct bytes listing,
+		       uint32_t header_columns)
 {
-	struct bytes listing;
-	int code = pages_read_all(pages, ctx->client, &listing);
+	const int code = command_print_listing(
+		ctx, (struct printed_listing){pages->method, listing, header_columns,
+					      .is_cut = pages->has_more});
 
-	if (code != EXIT_OK)
-		return fail_to_read(ctx->client, pages, code);
-	code = command_print_listing(ctx, (struct printed_listing){pages->method, listing,
-								   header_columns,
-								   .is_cut = pages->has_more});
 	(void)fflush(stdout);
-	if (pages->has_more)
+	if (pages->has_more && output_format_is_table(ctx->format))
 		fprintf(stderr, "witan: the table stops at row %u; --limit 0 shows all\n",
 			pages->row_count);
 	return code;
+}
+
+static int print_table(struct command_context *ctx, struct pages *pages, uint32_t header_columns)
+{
+	struct bytes listing;
+	const int code = pages_read_all(pages, ctx->client, &listing);
+
+	if (code != EXIT_OK)
+		return fail_to_read(ctx->client, pages, code);
+	return print_whole(ctx, pages, listing, header_columns);
 }
 
 /* Holds one page at a time. After a failure the JSON array stays open, so that no parser takes it
@@ -227,21 +234,37 @@ static int watch_listing(struct command_context *ctx, const struct pages *pages)
 	return watch_pages(ctx->client, pages, ctx->format, view.views ? &drawer : NULL);
 }
 
-int command_show_pages(struct command_context *ctx, struct pages *pages, uint32_t header_columns)
+static void explain_missing_rows(const struct command_context *ctx, const struct pages *pages)
 {
 	const struct listing_query *query = &pages->query;
 
-	if (option_is_set(ctx->line, "--watch"))
-		return watch_listing(ctx, pages);
-	int code = output_format_is_table(ctx->format) ? print_table(ctx, pages, header_columns)
-						       : print_stream(ctx, pages);
-	if (code == EXIT_OK && query->since_us != 0)
+	if (query->since_us != 0)
 		pages_warn_of_history(pages->history_start_us, query->since_us);
-	if (code == EXIT_OK && pages->row_count == 0 && query->user[0] && !query->has_uid &&
+	if (pages->row_count == 0 && query->user[0] && !query->has_uid &&
 	    !strchr(query->user, ':') && !ctx->client->remote)
 		fprintf(stderr,
 			"witan: this machine has no user `%s`, and nothing matches a login or "
 			"token of that name\n",
 			query->user);
+}
+
+int command_show_pages(struct command_context *ctx, struct pages *pages, uint32_t header_columns)
+{
+	if (option_is_set(ctx->line, "--watch"))
+		return watch_listing(ctx, pages);
+	int code = output_format_is_table(ctx->format) ? print_table(ctx, pages, header_columns)
+						       : print_stream(ctx, pages);
+	if (code == EXIT_OK)
+		explain_missing_rows(ctx, pages);
+	return code;
+}
+
+int command_show_read_pages(struct command_context *ctx, const struct pages *pages,
+			    struct bytes listing)
+{
+	const int code = print_whole(ctx, pages, listing, 0);
+
+	if (code == EXIT_OK)
+		explain_missing_rows(ctx, pages);
 	return code;
 }

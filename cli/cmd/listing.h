@@ -14,6 +14,9 @@ int command_parse_query(struct command_context *ctx, struct pages *pages);
  * render_with_header(). A shortened table is reported on stderr; machine-readable output that lacks
  * rows without --limit is an error. */
 int command_show_pages(struct command_context *ctx, struct pages *pages, uint32_t header_columns);
+/* Print likewise what pages_read_all() has returned. */
+int command_show_read_pages(struct command_context *ctx, const struct pages *pages,
+			    struct bytes listing);
 
 struct printed_listing {
 	enum rpc_method method;
