@@ -10,7 +10,7 @@ import warnings
 from typing import Any, Iterable, Iterator, Mapping, Sequence
 
 from . import files, job_sets, tables
-from .errors import IncompleteOutputError, JobError
+from .errors import ApiError, IncompleteOutputError, JobError
 from .https import HttpsTransport
 from .job import Job, Result, describe_failure
 from .local import LocalTransport
@@ -119,7 +119,16 @@ class Client:
             fields["stdin_id"] = files.upload(self._transport, content)
         path = with_query("/v1/jobs", {"session": fields.pop("session", None)})
         body = json.loads(json.dumps(fields, default=job_id))
-        response = self.request("POST", path, body, key=key or str(uuid.uuid4()))
+        try:
+            response = self.request("POST", path, body, key=key or str(uuid.uuid4()))
+        except ApiError as error:
+            has_table = body.keys() & {"each_line", "each_row", "each"}
+            if error.code == "too_large" and has_table and len(json.dumps(body)) > 2 << 20:
+                # UPGRADE_FROM(0.6.0): its schedulers advise an upload, which cannot hold a table. Delete this handler.
+                if self.request("GET", "/v1/status")["version"].startswith("0.6."):
+                    raise ApiError("this cluster takes a table of at most 2 MiB from Python; upgrade the cluster, or "
+                                   "submit the table in smaller parts", error.status, error.code) from None
+            raise
         for warning in response["warnings"]:
             warnings.warn(warning, stacklevel=2)
         return self.job(response["id"])
