@@ -12,6 +12,7 @@
 #include "cli/slurm/listings/time_format.h"
 #include "cli/slurm/options/request.h"
 #include "core/base/bytes_ops.h"
+#include "core/base/string_order.h"
 #include "core/proto/node_columns.h"
 #include "core/proto/node_rpc.h"
 #include "sched/api/drain_columns.h"
@@ -322,11 +323,6 @@ static void read_later_pages(struct member_list *list)
 	}
 }
 
-static int compare_ids(const void *left, const void *right)
-{
-	return strcmp(*(const char *const *)left, *(const char *const *)right);
-}
-
 static struct slurm_nodes find_members(struct member_list *list, const struct slurm_nodes *all)
 {
 	read_later_pages(list);
@@ -334,10 +330,10 @@ static struct slurm_nodes find_members(struct member_list *list, const struct sl
 	struct slurm_nodes members = {.items = slurm_allocate(ids.count, sizeof(*all->items))};
 
 	if (ids.count > 1)
-		qsort(ids.items, ids.count, sizeof(*ids.items), compare_ids);
+		qsort(ids.items, ids.count, sizeof(*ids.items), string_order);
 	for (uint32_t i = 0; i < all->count && members.count < ids.count; i++)
 		if (bsearch(&all->items[i].id, ids.items, ids.count, sizeof(*ids.items),
-			    compare_ids))
+			    string_order))
 			members.items[members.count++] = all->items[i];
 	return members;
 }
