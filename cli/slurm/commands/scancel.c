@@ -11,6 +11,7 @@
 #include "cli/slurm/cluster.h"
 #include "cli/slurm/commands.h"
 #include "cli/slurm/commands/foreground.h"
+#include "cli/slurm/commands/parallel_sessions.h"
 #include "cli/slurm/listings/jobs.h"
 #include "cli/slurm/options/query_options.h"
 #include "cli/slurm/runtime/connection.h"
@@ -81,11 +82,6 @@ static int send_signal(const struct slurm_options *options, const struct slurm_j
 	struct words command = words_split(SLURM_PROGRAM " " SLURM_RELAY_SIGNALS, " ");
 	int code;
 
-	if (job->state != SLURM_RUNNING)
-		return slurm_fail("job %s is not running", slurm_job_id(job));
-	if (!job->is_supervised)
-		return slurm_fail("job %u is not from sbatch or srun; use `witan job signal n%u`",
-				  job->number, job->number);
 	if (to_all || !to_script)
 		words_add(&command, slurm_decimal((uint64_t)slurm_signal_encode(
 					    (struct slurm_signal){number, false})));
@@ -294,22 +290,38 @@ static int cancel_all(const struct slurm_jobs *jobs, const struct words *ids)
 	return c.code;
 }
 
-/* `12_[1-3]` names three elements. */
 static bool read_ids(const struct words *arguments, struct words *out)
 {
 	for (uint32_t i = 0; i < arguments->count; i++) {
 		const uint32_t before = out->count;
 
-		if (!slurm_parse_hosts(arguments->items[i], out) || out->count == before)
+		if (!slurm_parse_job_ids(arguments->items[i], out) || out->count == before)
 			return !slurm_fail("Invalid job id %s", arguments->items[i]);
 	}
 	return true;
+}
+
+struct signalling {
+	const struct slurm_options *options;
+	int number;
+	const struct slurm_job **jobs;
+	uint32_t count;
+};
+
+static int signal_job(void *context, uint32_t item)
+{
+	const struct signalling *s = context;
+
+	return send_signal(s->options, s->jobs[item], s->number);
 }
 
 /* The waiting elements of an array are left out, unless an id names one. */
 static int signal_all(const struct slurm_options *options, const struct slurm_jobs *jobs,
 		      const struct words *ids, int number)
 {
+	struct signalling s = {.options = options,
+			       .number = number,
+			       .jobs = slurm_allocate(jobs->count, sizeof(struct slurm_job *))};
 	int code = 0;
 
 	if (!freopen("/dev/null", "r", stdin)) /* a session would consume it */
@@ -317,11 +329,18 @@ static int signal_all(const struct slurm_options *options, const struct slurm_jo
 	for (uint32_t i = 0; i < jobs->count; i++) {
 		const struct slurm_job *job = jobs->items[i];
 
-		if (!job->array_number || job->state == SLURM_RUNNING ||
-		    words_contain(ids, slurm_job_id(job)))
-			code |= send_signal(options, job, number);
+		if (job->state != SLURM_RUNNING) {
+			if (!job->array_number || words_contain(ids, slurm_job_id(job)))
+				code = slurm_fail("job %s is not running", slurm_job_id(job));
+		} else if (!job->is_supervised) {
+			code = slurm_fail(
+				"job %u is not from sbatch or srun; use `witan job signal n%u`",
+				job->number, job->number);
+		} else {
+			s.jobs[s.count++] = job;
+		}
 	}
-	return code;
+	return code | slurm_run_sessions(s.count, signal_job, &s);
 }
 
 static bool is_true(const char *variable)

@@ -1,7 +1,7 @@
 """The jobs that cases act on. All have the case's name, and those that are still active after it are cancelled."""
 from functools import cached_property
 
-from cluster import wait_for
+from cluster import run, wait_for
 from objects import BasicObjects, sized
 from testbed import FAR_FUTURE, Json, Testbed
 
@@ -88,6 +88,19 @@ class JobObjects(BasicObjects):
     ended_numbers = sized(lambda self: self.numbers(self.kept_jobs))
     queued_array_number = sized(lambda self: self.numbers([self.queued_array])[0])
     ended_array_number = sized(lambda self: self.numbers([self.ended_array])[0])
+
+    @sized
+    def running_batch_numbers(self) -> list[str]:
+        """Only the jobs of sbatch and srun take scancel's signals."""
+        programs = self.bed.lab.binary.parent
+        variables = {"PATH": f"{programs}/slurm:{programs}:/usr/bin:/bin", "HOME": str(self.home),
+                     "WITAN_CONFIG": str(self.bed.scheduler.config)}
+        numbers = [run("sbatch", "--parsable", "-J", self.name, "--wrap", "echo started; exec sleep 3600",
+                       cwd=self.home, env=variables).stdout.strip() for _ in range(self.size)]
+        for number in numbers:
+            output = self.home / f"slurm-{number}.out"
+            wait_for("a job to start", lambda: output.exists() and output.read_text())
+        return numbers
 
     @sized
     def after_flags(self) -> list[str]:

@@ -26,7 +26,8 @@ class Testbed:
         self.lab, self.size, self.python_package = lab, size, python_package
         self.random = random.Random(seed)
         self.is_secure = self.is_stopped = False
-        lab.defaults.update(witnesses="none", confirm_after_s=5, lease_s=15, kill_after_s=2, slots=size + 8)
+        lab.defaults.update(witnesses="none", confirm_after_s=5, lease_s=15, kill_after_s=2, slots=size + 8,
+                            cpus=size + 8)
         self.scheduler = lab.node("s1", "scheduler", in_process_worker="no").start()
         self.workers = [self.add_worker(f"w{number + 1}", labels=f"disk=ssd,row={number}")
                         for number in range(math.ceil(size / SIZE_PER_WORKER))]

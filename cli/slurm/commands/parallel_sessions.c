@@ -1,0 +1,78 @@
+/* Divides the items into shares, and gives all but one of those to children. */
+#include "cli/slurm/commands/parallel_sessions.h"
+
+#include <signal.h>
+#include <string.h>
+#include <sys/param.h>
+#include <sys/prctl.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "cli/slurm/cluster.h"
+#include "cli/slurm/strings.h"
+#include "core/os/process.h"
+
+struct sessions {
+	uint32_t count, share_count;
+	slurm_session_task *task;
+	void *context;
+};
+
+static int run_share(const struct sessions *s, uint32_t share)
+{
+	int code = 0;
+
+	for (uint32_t item = share; item < s->count; item += s->share_count)
+		code |= s->task(s->context, item);
+	return code;
+}
+
+[[noreturn]] static void run_child(const struct sessions *s, uint32_t share, pid_t parent)
+{
+	struct client *c = slurm_client();
+	const struct client twin = client_unconnected_twin(c);
+
+	(void)prctl(PR_SET_PDEATHSIG, SIGKILL);
+	if (getppid() != parent)
+		_exit(1);
+	c->https_pid = 0; /* it is the parent's */
+	client_close(c);
+	*c = twin;
+	const int code = run_share(s, share);
+
+	client_close(c);
+	_exit(code);
+}
+
+static int await_child(pid_t child)
+{
+	const int status = process_wait(child);
+
+	if (WIFSIGNALED(status))
+		return slurm_fail("some jobs may have been left out: a child process has died: %s",
+				  strsignal(WTERMSIG(status)));
+	return WEXITSTATUS(status) != 0;
+}
+
+int slurm_run_sessions(uint32_t count, slurm_session_task *task, void *context)
+{
+	const struct sessions s = {count, MIN(count, CLIENT_WINDOW), task, context};
+	const pid_t parent = getpid();
+	pid_t children[CLIENT_WINDOW] = {0};
+	int code = 0;
+
+	(void)signal(SIGCHLD, SIG_DFL); /* if it is ignored, a failure looks like a success */
+	for (uint32_t share = 1; share < s.share_count; share++) {
+		children[share] = fork();
+		if (children[share] == 0)
+			run_child(&s, share, parent);
+	}
+	/* The first share is ours, and so is any for which there was no process. */
+	for (uint32_t share = 0; share < s.share_count; share++)
+		if (children[share] <= 0)
+			code |= run_share(&s, share);
+	for (uint32_t share = 0; share < s.share_count; share++)
+		if (children[share] > 0)
+			code |= await_child(children[share]);
+	return code;
+}
