@@ -69,7 +69,7 @@ static void read_metrics(struct bytes text)
 	const struct bytes path = bytes_split(bytes_before(text, '\0'), '\n', &downloads.patterns);
 
 	metric_label_of_file(&downloads, path, &sources[0].label, &sources[0].generic_label);
-	(void)metrics_merge(sources, 2, &merged);
+	metrics_merge(sources, 2, &merged);
 	buffer_fini(&sources[0].label);
 	buffer_fini(&sources[0].generic_label);
 	for (struct metric_list list = {.rest = buffer_bytes(&merged)};

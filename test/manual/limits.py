@@ -57,8 +57,8 @@ LIMITS = {
         "Array index": "ARRAY_INDEX_MAX",
         "Entries of an index list": "ARRAY_RUNS_MAX",
         "`--each-line`, `--each-row` and `--each`": "LINES_SIZE_MAX, LINE_LENGTH_MAX",
-        "Metrics of a sweep": "METRIC_TEXT_MAX, METRICS_ROW_SIZE_MAX, METRICS_TOTAL_SIZE_MAX, "
-                              "JSON_FILES_MAX, METRICS_SOURCE_MAX, CSV_METRICS_MAX",
+        "Metrics of a sweep": "METRICS_SOURCE_MAX, METRIC_DEPTH_MAX, METRIC_NAME_MAX, JSON_FILES_MAX, "
+                              "METRIC_COLUMNS_MAX",
         "Columns of a table": "COLUMNS_MAX, COLUMN_NAME_MAX",
         "Running elements of an array whose job exceeds 64 KiB":
             "ACTIVE_SPEC_BYTES_MAX, ACTIVE_SPEC_BYTES_MAX / JOB_SIZE_MAX + 1",

@@ -14,6 +14,7 @@
 #include "cli/job/follow/printer.h"
 #include "cli/job/sweep/backup_names.h"
 #include "cli/job/sweep/element_values.h"
+#include "cli/job/sweep/metric_log.h"
 #include "cli/job/sweep/results_tree.h"
 #include "cli/job/sweep/row_contents.h"
 #include "cli/job/sweep/row_metrics.h"
@@ -179,7 +180,6 @@ bool element_store_print(const struct element_store *store, const struct results
 	const uint32_t numbers[STREAM_COUNT] = {entry->stdout_name, entry->stderr_name};
 	uint8_t chunk[PRINT_CHUNK_SIZE];
 	struct printer printer;
-	ssize_t len;
 
 	printer_init(&printer, false, false);
 	for (uint32_t i = store->skips_stdout; i < STREAM_COUNT; i++) {
@@ -187,14 +187,16 @@ bool element_store_print(const struct element_store *store, const struct results
 			continue;
 		AUTO_FD fd = results_directory_open_output(store->directory, entry->name,
 							   stream_names[i], numbers[i]);
+		ssize_t len = fd < 0 ? -1 : 0;
 
-		*is_incomplete = *is_incomplete || fd < 0;
-		if (fd < 0)
-			fail(EXIT_OK, "warning: cannot print %s/%s/%s: %s", store->directory->path,
-			     entry->name, stream_names[i], strerror(errno));
 		while (fd >= 0 && !printer.closed && !client_is_interrupted(store->downloads.c) &&
-		       (len = read(fd, chunk, sizeof(chunk))) > 0)
+		       (len = TEMP_FAILURE_RETRY(read(fd, chunk, sizeof(chunk)))) > 0)
 			print_chunk(store, &printer, i, bytes_of(chunk, (size_t)len));
+		if (len < 0) {
+			*is_incomplete = true;
+			fail(EXIT_ERROR, "cannot print %s/%s/%s: %s", store->directory->path,
+			     entry->name, stream_names[i], strerror(errno));
+		}
 	}
 	printer_fini(&printer);
 	return !printer.closed;
@@ -241,21 +243,35 @@ static int store_files(struct element_store *store, struct element_copy *copy,
 	return code;
 }
 
+static int store_metrics(const struct element_store *store, const struct element_copy *copy)
+{
+	AUTO_BUFFER list = BUFFER_INIT(SIZE_MAX);
+	struct row_download_paths downloads = {.patterns = store->download_paths};
+	struct results_entry *entry = copy->entry;
+
+	element_values_read(&copy->detail->table, 0, &downloads.row);
+	int code = row_metrics_read(store->directory, entry, &downloads, &list);
+
+	if (code == EXIT_OK)
+		code = metric_log_append(store->directory, buffer_bytes(&list), &entry->metrics);
+	entry->has_metrics = code == EXIT_OK;
+	return code;
+}
+
 static int describe_stored(const struct element_store *store, const struct element_copy *copy)
 {
 	struct results_directory *d = store->directory;
-	struct row_download_paths downloads = {.patterns = store->download_paths};
 	struct results_entry *entry = copy->entry;
 	struct entry_storage *storage = copy->storage;
-	const int code = row_contents_list(d, entry->name, &storage->contents);
+	int code = row_contents_list(d, entry->name, &storage->contents);
 
 	entry->contents = buffer_bytes(&storage->contents);
 	if (code != EXIT_OK || !copy->download.has_succeeded)
 		return code;
-	element_values_read(&copy->detail->table, 0, &downloads.row);
-	row_metrics_read(d, entry, &downloads, &storage->metrics);
-	return d->is_tree ? results_tree_record(d, entry, &storage->contents, &storage->tree_files)
-			  : EXIT_OK;
+	code = store_metrics(store, copy);
+	if (code != EXIT_OK || !d->is_tree)
+		return code;
+	return results_tree_record(d, entry, &storage->contents, &storage->tree_files);
 }
 
 static int copy_element(struct element_store *store, struct element_copy *copy)
@@ -271,8 +287,8 @@ static int copy_element(struct element_store *store, struct element_copy *copy)
 	code = results_directory_add(store->directory, entry->name, &replaced);
 	const bool is_added = code == EXIT_OK;
 
-	store->directory->metrics_size -= entry->metrics.len;
-	entry->metrics = entry->tree_files = BYTES("");
+	entry->metrics = (struct metrics_place){0};
+	entry->tree_files = BYTES("");
 	entry->has_metrics = false;
 	entry->stored_attempt = entry->stdout_name = entry->stderr_name = 0;
 	entry->receipt = 0;
@@ -302,7 +318,6 @@ static int copy_element(struct element_store *store, struct element_copy *copy)
 			/* What the user has left of this attempt is more than the cluster has. */
 			results_directory_put_back(store->directory, entry->name, replaced);
 			*entry = earlier;
-			store->directory->metrics_size += entry->metrics.len;
 		}
 		return code;
 	}

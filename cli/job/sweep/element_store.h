@@ -19,7 +19,7 @@ struct element_store {
 
 /* What a new entry borrows. */
 struct entry_storage {
-	struct buffer contents, metrics, tree_files;
+	struct buffer contents, tree_files;
 };
 
 /* One element of a batch. The caller sets the first four members, and leaves the rest zero. */
@@ -37,6 +37,6 @@ struct element_copy {
  * Only a failure that would repeat, such as a full disk, is returned. */
 int element_store_copy(struct element_store *store, struct element_copy *batch, uint32_t count);
 /* Writes an element's stored output to stdout and stderr. Returns false if they are closed. Sets
- * `is_incomplete` if a file is gone. */
+ * `is_incomplete` if a file cannot be read. */
 bool element_store_print(const struct element_store *store, const struct results_entry *entry,
 			 bool *is_incomplete);

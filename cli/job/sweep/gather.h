@@ -38,7 +38,7 @@ struct gather_output {
 	/* Set by gather_results(). */
 	bool is_closed;     /* stdout cannot be written, so gathering has stopped */
 	bool is_cut;        /* a worker has dropped some */
-	bool is_incomplete; /* a file with some has been deleted from the directory */
+	bool is_incomplete; /* a file with some cannot be read from the directory */
 	bool is_finished;   /* the cluster has nothing that the directory lacks */
 };
 

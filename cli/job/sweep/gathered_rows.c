@@ -27,7 +27,6 @@ void gathered_rows_fini(struct gathered_rows *rows)
 	for (struct gathered_row *row = rows->items; row < rows->items + rows->count; row++) {
 		result_lines_fini(&row->lines);
 		buffer_fini(&row->storage.contents);
-		buffer_fini(&row->storage.metrics);
 		buffer_fini(&row->storage.tree_files);
 	}
 	free(rows->items);
@@ -44,10 +43,9 @@ void gathered_rows_add(struct gathered_rows *rows, const struct job_array *range
 	const uint32_t index =
 		rows->count == 0 ? range->first
 				 : job_array_next(range, rows->items[rows->count - 1].entry.index);
-	struct gathered_row row = {.entry.index = index,
-				   .storage = {BUFFER_INIT(RESULTS_INDEX_MAX),
-					       BUFFER_INIT(SIZE_MAX),
-					       BUFFER_INIT(RESULTS_INDEX_MAX)}};
+	struct gathered_row row = {
+		.entry.index = index,
+		.storage = {BUFFER_INIT(RESULTS_INDEX_MAX), BUFFER_INIT(RESULTS_INDEX_MAX)}};
 	struct results_entry entry;
 
 	for (struct bytes rest = rows->unvisited;

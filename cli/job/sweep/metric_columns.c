@@ -10,10 +10,10 @@
 #include "core/base/minmax.h"
 #include "core/base/must.h"
 
-#define CLASH_PREFIX "metric_"
-/* A spreadsheet has 16,384 columns. Each line has a comma for every one, also if it is empty. */
-#define CSV_METRICS_MAX 16000u
-#define CSV_CELLS_MAX   (256u << 20)
+#define CLASH_PREFIX       "metric_"
+#define OTHERS_COLUMN      "other_metrics"
+#define METRIC_COLUMNS_MAX 16000u /* a spreadsheet has 16,384 columns */
+#define METRIC_CELLS_MAX   (256u << 20)
 /* Up to these, each line of results.jsonl names every column, as readers such as --each-row expect. */
 #define FULL_LINE_METRICS_MAX 500u
 #define FULL_LINES_SIZE_MAX   (256u << 20)
@@ -41,21 +41,41 @@ static struct column_identity identify(const struct metric_columns *columns,
 	return column;
 }
 
+static void add_name(struct metric_columns *columns, struct bytes name)
+{
+	GROW(columns->names, columns->capacity, columns->count + 1, 16);
+	columns->names[columns->count++] =
+		must_strndup(name.len > 0 ? (const char *)name.data : "", name.len);
+}
+
+static bool has_room_for(const struct metric_columns *columns, struct bytes name)
+{
+	const struct metric_filter *filter = &columns->filter;
+
+	if (columns->count < columns->width_max)
+		return true;
+	/* No job can use more. */
+	return filter->is_wanted && columns->count < columns->width_max + COLUMNS_MAX &&
+	       filter->is_wanted(filter->context, name);
+}
+
 static void add_column(struct metric_columns *columns, struct column_identity column)
 {
 	AUTO_BUFFER name = BUFFER_INIT(SIZE_MAX);
 
 	if (id_map_find(&columns->positions, column.hash) != ID_MAP_NONE)
 		return;
-	must_ok(id_map_add(&columns->positions, column.hash, columns->count));
 	if (column.is_of_file) {
 		buffer_must_append(&name, column.label);
 		buffer_must_append(&name, BYTES(":"));
 	}
 	buffer_must_append(&name, column.key);
-	buffer_must_append(&name, bytes_of("", 1));
-	GROW(columns->names, columns->capacity, columns->count + 1, 16);
-	columns->names[columns->count++] = must_strndup((const char *)name.data, name.len);
+	if (!has_room_for(columns, buffer_bytes(&name))) {
+		columns->has_others = true;
+		return;
+	}
+	must_ok(id_map_add(&columns->positions, column.hash, columns->count));
+	add_name(columns, buffer_bytes(&name));
 }
 
 /* Returns whether the name is that of the column at `position`, which gets it if it is free. */
@@ -65,7 +85,7 @@ static bool claim_name(struct id_map *owners, const char *text, uint32_t positio
 	const struct bytes name = bytes_str(text);
 	const struct id key = results_values_hash(&name, 1);
 
-	if (results_table_is_own_name(name) || columns_find(inputs, name) < inputs->count)
+	if (results_table_is_own_name(name) || columns_find_variable(inputs, name) < inputs->count)
 		return false;
 	if (id_map_find(owners, key) == ID_MAP_NONE)
 		must_ok(id_map_add(owners, key, position));
@@ -77,7 +97,8 @@ static void rename_clashes(struct metric_columns *columns, const struct columns 
 	struct id_map owners;
 
 	id_map_init(&owners, METRIC_NAMES_MAX);
-	for (uint32_t i = 0; i < columns->count; i++) /* a renamed column takes no other's name */
+	/* A renamed column takes no other's name, and those beyond the width rename none. */
+	for (uint32_t i = 0; i < columns->count && i < columns->width_max; i++)
 		(void)claim_name(&owners, columns->names[i], i, inputs);
 	for (uint32_t i = 0; i < columns->count; i++) {
 		while (!claim_name(&owners, columns->names[i], i, inputs)) {
@@ -92,36 +113,40 @@ static void rename_clashes(struct metric_columns *columns, const struct columns 
 	id_map_fini(&owners);
 }
 
-static bool has_room_for_full_lines(const struct metric_columns *columns, uint32_t line_count)
+static bool has_room_for_full_lines(const struct metric_columns *columns)
 {
 	size_t size = 0;
 
 	for (uint32_t i = 0; i < columns->count; i++)
 		size += strlen(columns->names[i]) + strlen(",\"\":null");
-	return columns->count <= FULL_LINE_METRICS_MAX && size <= FULL_LINES_SIZE_MAX / line_count;
+	return columns->count <= FULL_LINE_METRICS_MAX &&
+	       size <= FULL_LINES_SIZE_MAX / (columns->row_count + 1);
 }
 
-void metric_columns_init(struct metric_columns *columns, struct bytes entries,
-			 const struct columns *inputs)
+void metric_columns_init(struct metric_columns *columns, uint32_t row_count,
+			 struct metric_filter filter)
 {
-	uint32_t line_count = 1;
-	struct metric metric;
-
-	*columns = (struct metric_columns){0};
-	metric_files_init(&columns->files, entries);
+	*columns = (struct metric_columns){
+		.filter = filter,
+		.row_count = row_count,
+		.width_max =
+			(uint32_t)min_u64(METRIC_COLUMNS_MAX, METRIC_CELLS_MAX / (row_count + 1))};
+	metric_files_init(&columns->files);
 	id_map_init(&columns->positions, METRIC_NAMES_MAX);
-	for (struct results_entry entry; results_index_next(&entries, &entry); line_count++) {
-		struct metric_list list = metrics_of_entry(&entry);
+}
 
-		if (bytes_equal(list.rest, METRICS_LEFT_OUT))
-			columns->is_incomplete = true;
-		while (metrics_next(&list, &metric))
-			add_column(columns, identify(columns, list.file, metric.name));
-	}
+void metric_columns_add_row(struct metric_columns *columns, struct metric_list list)
+{
+	for (struct metric metric; metrics_next(&list, &metric);)
+		add_column(columns, identify(columns, list.file, metric.name));
+}
+
+void metric_columns_finish(struct metric_columns *columns, const struct columns *inputs)
+{
+	if (columns->has_others)
+		add_name(columns, BYTES(OTHERS_COLUMN));
 	rename_clashes(columns, inputs);
-	columns->csv_count = (uint32_t)min_u64(
-		columns->count, min_u64(CSV_METRICS_MAX, CSV_CELLS_MAX / line_count));
-	columns->has_full_lines = has_room_for_full_lines(columns, line_count);
+	columns->has_full_lines = has_room_for_full_lines(columns);
 }
 
 void metric_columns_fini(struct metric_columns *columns)
@@ -168,53 +193,59 @@ static void extend_csv(const struct metric *cells, uint32_t count, struct buffer
 	free(text);
 }
 
-static void add_member(struct buffer *json, const char *name, struct metric metric)
+/* `json` is empty, or an object without its closing brace. */
+static void add_member(struct buffer *json, struct bytes name, struct metric metric)
 {
-	buffer_must_append(json, BYTES(","));
-	must_ok(json_append_string(json, bytes_str(name)));
+	buffer_must_append(json, json->len == 0 ? BYTES("{") : BYTES(","));
+	must_ok(json_append_string(json, name));
 	buffer_must_append(json, BYTES(":"));
 	if (metric.kind == METRIC_TEXT)
 		must_ok(json_append_string(json, metric.text));
 	else
-		buffer_must_append(json, metric.text);
+		buffer_must_append(json,
+				   metric.kind == METRIC_ABSENT ? BYTES("null") : metric.text);
 }
 
 void metric_columns_extend_header(const struct metric_columns *columns, struct result_lines *tables)
 {
-	if (columns->count == 0 || columns->is_incomplete)
+	if (columns->count == 0)
 		return;
-	struct metric *cells = must_calloc(columns->csv_count, sizeof(*cells));
+	struct metric *cells = must_calloc(columns->count, sizeof(*cells));
 
-	for (uint32_t i = 0; i < columns->csv_count; i++)
+	for (uint32_t i = 0; i < columns->count; i++)
 		cells[i] =
 			(struct metric){.kind = METRIC_TEXT, .text = bytes_str(columns->names[i])};
-	extend_csv(cells, columns->csv_count, &tables->csv);
+	extend_csv(cells, columns->count, &tables->csv);
 	free(cells);
 }
 
-void metric_columns_extend_row(const struct metric_columns *columns,
-			       const struct results_entry *entry, struct result_lines *tables)
+void metric_columns_extend_row(const struct metric_columns *columns, struct metric_list list,
+			       struct result_lines *tables)
 {
-	struct metric_list list = metrics_of_entry(entry);
+	AUTO_BUFFER others = BUFFER_INIT(SIZE_MAX);
 	struct metric metric;
 	uint32_t position;
 
-	if (columns->count == 0 || columns->is_incomplete)
+	if (columns->count == 0)
 		return;
-	struct metric *cells = must_calloc(columns->csv_count, sizeof(*cells));
+	struct metric *cells = must_calloc(columns->count, sizeof(*cells));
 
-	for (uint32_t i = 0; i < columns->csv_count; i++)
-		cells[i] = (struct metric){.kind = METRIC_NULL, .text = BYTES("null")};
-	tables->json.len -= strlen("}\n");
 	while (metric_columns_next(columns, &list, &metric, &position)) {
-		if (position < columns->csv_count)
+		if (position == ID_MAP_NONE)
+			add_member(&others, metric.name, metric);
+		else
 			cells[position] = metric;
-		if (!columns->has_full_lines)
-			add_member(&tables->json, columns->names[position], metric);
 	}
-	for (uint32_t i = 0; columns->has_full_lines && i < columns->csv_count; i++)
-		add_member(&tables->json, columns->names[i], cells[i]);
+	if (columns->has_others && others.len > 0) {
+		buffer_must_append(&others, BYTES("}"));
+		cells[columns->count - 1] =
+			(struct metric){.kind = METRIC_LIST, .text = buffer_bytes(&others)};
+	}
+	tables->json.len -= strlen("}\n");
+	for (uint32_t i = 0; i < columns->count; i++)
+		if (columns->has_full_lines || cells[i].kind != METRIC_ABSENT)
+			add_member(&tables->json, bytes_str(columns->names[i]), cells[i]);
 	buffer_must_append(&tables->json, BYTES("}\n"));
-	extend_csv(cells, columns->csv_count, &tables->csv);
+	extend_csv(cells, columns->count, &tables->csv);
 	free(cells);
 }

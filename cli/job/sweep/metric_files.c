@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 
+#include "cli/job/sweep/results_index.h"
 #include "core/base/grow.h"
 #include "core/base/must.h"
 
@@ -44,16 +45,11 @@ static void add_file(struct metric_files *files, struct metric_file file, uint32
 		group->is_ambiguous = files->groups[earlier].is_ambiguous = true;
 }
 
-void metric_files_init(struct metric_files *files, struct bytes entries)
+void metric_files_init(struct metric_files *files)
 {
-	struct results_entry entry;
-
 	*files = (struct metric_files){0};
 	id_map_init(&files->by_label, METRIC_NAMES_MAX);
 	id_map_init(&files->by_generic_label, METRIC_NAMES_MAX);
-	for (struct bytes rest = entries; results_index_next(&rest, &entry);)
-		for (struct metric_list list = metrics_of_entry(&entry); metrics_next_file(&list);)
-			add_file(files, list.file, entry.index);
 }
 
 void metric_files_fini(struct metric_files *files)
@@ -63,11 +59,26 @@ void metric_files_fini(struct metric_files *files)
 	free(files->groups);
 }
 
+void metric_files_add_row(struct metric_files *files, struct metric_list list, uint32_t row)
+{
+	while (metrics_next_file(&list))
+		add_file(files, list.file, row);
+}
+
 struct bytes metric_files_label(const struct metric_files *files, struct metric_file file)
 {
+	if (file.generic_label.len == 0)
+		return file.label;
 	const uint32_t position = id_map_find(&files->by_generic_label, generic_key_of(file));
 
-	return file.generic_label.len == 0 || files->groups[position].is_ambiguous
-		       ? file.label
-		       : file.generic_label;
+	return position == ID_MAP_NONE || files->groups[position].is_ambiguous ? file.label
+									       : file.generic_label;
+}
+
+bool metric_files_have_label(const struct metric_files *files, struct bytes label)
+{
+	const struct id key = key_of(label);
+
+	return id_map_find(&files->by_label, key) != ID_MAP_NONE ||
+	       id_map_find(&files->by_generic_label, key) != ID_MAP_NONE;
 }

@@ -6,7 +6,6 @@
 #pragma once
 
 #include "cli/job/sweep/metrics.h"
-#include "cli/job/sweep/results_index.h"
 #include "core/base/id_map.h"
 
 struct metric_files {
@@ -15,12 +14,10 @@ struct metric_files {
 	uint32_t count, capacity;
 };
 
-static inline struct metric_list metrics_of_entry(const struct results_entry *entry)
-{
-	return (struct metric_list){.rest = entry->has_succeeded ? entry->metrics : BYTES("")};
-}
-
-void metric_files_init(struct metric_files *files, struct bytes entries);
+void metric_files_init(struct metric_files *files);
 void metric_files_fini(struct metric_files *files);
-/* For a file of those entries, the label of its columns. */
+void metric_files_add_row(struct metric_files *files, struct metric_list list, uint32_t row);
+/* The label of a file's columns, once all rows have been added. */
 struct bytes metric_files_label(const struct metric_files *files, struct metric_file file);
+/* Whether any file has it as either of its labels, even one without metrics. */
+bool metric_files_have_label(const struct metric_files *files, struct bytes label);

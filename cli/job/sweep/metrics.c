@@ -1,6 +1,7 @@
 /* Scans JSON as Python writes it. Jansson refuses its NaN and Infinity, and keeps no number's digits. */
 #include "cli/job/sweep/metrics.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -12,7 +13,8 @@
 #include "core/base/must.h"
 #include "core/base/text.h"
 
-#define DEPTH_MAX             32u
+#define METRIC_DEPTH_MAX      32u
+#define METRIC_NAME_MAX       1024u /* every member repeats the names of the objects around it */
 #define SPACES                " \t\r\n"
 #define END_OF_TEXT           bytes_of("", 1)
 #define REPLACEMENT_CHARACTER 0xfffdu
@@ -225,7 +227,7 @@ static bool copy_value(struct bytes *rest, uint32_t depth, struct buffer *out)
 	do {
 		if (is_object && !(copy_scalar(rest, true, out) && copy_token(rest, ":", out)))
 			return false;
-		if (depth == DEPTH_MAX || !copy_value(rest, depth + 1, out))
+		if (depth == METRIC_DEPTH_MAX || !copy_value(rest, depth + 1, out))
 			return false;
 	} while (copy_token(rest, ",", out));
 	return copy_token(rest, end, out);
@@ -237,38 +239,9 @@ struct reader {
 	struct bytes rest;
 	struct buffer *name; /* of the current member, with those of the objects around it */
 	struct buffer *out;
-	struct id_map names; /* in `out` */
-	bool has_long_value;
 };
 
-static void reader_fini(struct reader *r)
-{
-	id_map_fini(&r->names);
-}
-
-#define AUTO_READER __attribute__((cleanup(reader_fini))) struct reader
-
-static struct reader reader_of(struct bytes text, struct buffer *name, struct buffer *out)
-{
-	struct reader r = {.rest = text, .name = name, .out = out};
-
-	id_map_init(&r.names, METRIC_NAMES_MAX);
-	return r;
-}
-
-static enum metrics_outcome add_metric(struct reader *r, struct metric metric)
-{
-	if (metric.name.len > METRIC_TEXT_MAX || metric.text.len > METRIC_TEXT_MAX) {
-		r->has_long_value = true;
-		return METRICS_READ;
-	}
-	if (id_map_add(&r->names, results_values_hash(&metric.name, 1), 0) == ERR_EXISTS)
-		return METRICS_REPEATED_KEY;
-	append_metric(r->out, metric);
-	return r->out->len > METRICS_ROW_SIZE_MAX ? METRICS_NO_ROOM : METRICS_READ;
-}
-
-static enum metrics_outcome read_value(struct reader *r, uint32_t depth)
+static bool read_value(struct reader *r, uint32_t depth)
 {
 	AUTO_BUFFER text = BUFFER_INIT(SIZE_MAX);
 	enum metric_kind kind = METRIC_LIST;
@@ -276,31 +249,33 @@ static enum metrics_outcome read_value(struct reader *r, uint32_t depth)
 				      ? copy_value(&r->rest, depth, &text)
 				      : take_scalar(&r->rest, &kind, &text);
 
-	if (!is_valid)
-		return METRICS_INVALID;
-	return add_metric(r, (struct metric){buffer_bytes(r->name), buffer_bytes(&text), kind});
+	if (is_valid)
+		append_metric(r->out,
+			      (struct metric){buffer_bytes(r->name), buffer_bytes(&text), kind});
+	return is_valid;
 }
 
 /* After the opening brace. */
-static enum metrics_outcome read_members(struct reader *r, uint32_t depth)
+static bool read_members(struct reader *r, uint32_t depth)
 {
-	enum metrics_outcome outcome;
+	bool is_valid;
 
-	if (depth == DEPTH_MAX)
-		return METRICS_TOO_LARGE;
+	if (depth == METRIC_DEPTH_MAX)
+		return false;
 	if (take(&r->rest, "}"))
-		return METRICS_READ;
+		return true;
 	if (depth > 0)
 		buffer_must_append(r->name, BYTES("."));
 	const size_t prefix_len = r->name->len;
 
 	do {
 		r->name->len = prefix_len;
-		if (!take_string(&r->rest, r->name) || !take(&r->rest, ":"))
-			return METRICS_INVALID;
-		outcome = take(&r->rest, "{") ? read_members(r, depth + 1) : read_value(r, depth);
-	} while (outcome == METRICS_READ && take(&r->rest, ","));
-	return outcome == METRICS_READ && !take(&r->rest, "}") ? METRICS_INVALID : outcome;
+		if (!take_string(&r->rest, r->name) || r->name->len > METRIC_NAME_MAX ||
+		    !take(&r->rest, ":"))
+			return false;
+		is_valid = take(&r->rest, "{") ? read_members(r, depth + 1) : read_value(r, depth);
+	} while (is_valid && take(&r->rest, ","));
+	return is_valid && take(&r->rest, "}");
 }
 
 static struct bytes trim(struct bytes text)
@@ -310,31 +285,28 @@ static struct bytes trim(struct bytes text)
 }
 
 /* With `may_be_followed`, further lines do not matter. */
-static enum metrics_outcome read_object(struct bytes text, bool may_be_followed, struct buffer *out)
+static bool read_object(struct bytes text, bool may_be_followed, struct buffer *out)
 {
 	AUTO_BUFFER name = BUFFER_INIT(SIZE_MAX);
-	AUTO_READER r = reader_of(text, &name, out);
-	enum metrics_outcome outcome = take(&r.rest, "{") ? read_members(&r, 0) : METRICS_INVALID;
+	struct reader r = {.rest = text, .name = &name, .out = out};
+	const bool is_object = take(&r.rest, "{") && read_members(&r, 0);
 	const struct bytes after = may_be_followed ? bytes_before(r.rest, '\n') : r.rest;
 
-	if (outcome == METRICS_READ && (bytes_trim(after, SPACES).len > 0 ||
-					!text_is_utf8(bytes_of(text.data, text.len - r.rest.len))))
-		outcome = METRICS_INVALID;
-	if (outcome != METRICS_READ)
-		buffer_clear(out);
-	return outcome == METRICS_READ && r.has_long_value ? METRICS_LONG_VALUE : outcome;
+	if (is_object && bytes_trim(after, SPACES).len == 0 &&
+	    text_is_utf8(bytes_of(text.data, text.len - r.rest.len)))
+		return true;
+	buffer_clear(out);
+	return false;
 }
 
-enum metrics_outcome metrics_read_object(struct bytes text, struct buffer *out)
+bool metrics_read_object(struct bytes text, struct buffer *out)
 {
 	const struct bytes content = trim(text);
 
 	buffer_clear(out);
 	if (bytes_has_prefix(content, BYTES("["))) /* data of another kind */
-		return METRICS_READ;
-	if (text.len > METRICS_SOURCE_MAX && bytes_has_prefix(content, BYTES("{")))
-		return METRICS_TOO_LARGE;
-	return read_object(content, false, out);
+		return true;
+	return text.len <= METRICS_SOURCE_MAX && read_object(content, false, out);
 }
 
 /* The text from the last line that begins like an object with a member; or none. */
@@ -354,68 +326,84 @@ static struct bytes find_last_object(struct bytes text, bool is_cut)
 
 static bool is_one_value(struct bytes line)
 {
-	return line.len > 0 && line.len <= METRIC_TEXT_MAX && text_is_utf8(line) &&
-	       !memchr(line.data, '\n', line.len) && !memchr(line.data, '\r', line.len) &&
-	       !memchr(line.data, '\0', line.len);
+	return line.len > 0 && text_is_utf8(line) && !memchr(line.data, '\n', line.len) &&
+	       !memchr(line.data, '\r', line.len) && !memchr(line.data, '\0', line.len);
 }
 
 /* An earlier object never stands in for a last one that is invalid, as it may be of another epoch. */
-enum metrics_outcome metrics_read_output(struct bytes text, struct buffer *out)
+bool metrics_read_output(struct bytes text, struct buffer *out)
 {
 	const bool is_cut = text.len > METRICS_SOURCE_MAX;
 	const struct bytes content = trim(text);
 	struct bytes after_number = content;
 
 	buffer_clear(out);
-	const enum metrics_outcome whole =
-		is_cut ? METRICS_INVALID : read_object(content, false, out);
-
-	if (whole != METRICS_INVALID)
-		return whole;
+	if (!is_cut && read_object(content, false, out))
+		return true;
 	if (!is_cut && is_one_value(content)) {
 		const bool is_number = skip_number(&after_number) && after_number.len == 0;
 
 		append_metric(out, (struct metric){BYTES(METRIC_OF_LINE), content,
 						   is_number ? METRIC_LITERAL : METRIC_TEXT});
-		return METRICS_READ;
+		return true;
 	}
 	const struct bytes last = find_last_object(is_cut ? text : content, is_cut);
 
 	if (last.len > 0)
 		return read_object(last, true, out);
-	return is_cut && content.len > 0 && content.data[content.len - 1] == '}' ? METRICS_TOO_LARGE
-										 : METRICS_READ;
+	const bool ends_like_object = content.len > 0 && content.data[content.len - 1] == '}';
+
+	return !(is_cut && ends_like_object);
 }
 
 /* --- Several sources --- */
 
-enum metrics_outcome metrics_merge(const struct metrics_source *sources, uint32_t count,
-				   struct buffer *out)
+struct row_names {
+	struct id_map taken;
+	uint32_t repeat_count;
+};
+
+static void make_unique(struct row_names *names, struct buffer *name)
+{
+	const size_t len = name->len;
+	char suffix[16];
+
+	for (;;) {
+		const struct bytes text = buffer_bytes(name);
+
+		if (id_map_add(&names->taken, results_values_hash(&text, 1), 0) != ERR_EXISTS)
+			return;
+		snprintf(suffix, sizeof(suffix), "~%u", ++names->repeat_count);
+		name->len = len;
+		buffer_must_append(name, bytes_str(suffix));
+	}
+}
+
+void metrics_merge(const struct metrics_source *sources, uint32_t count, struct buffer *out)
 {
 	AUTO_BUFFER name = BUFFER_INIT(SIZE_MAX);
-	AUTO_READER r = reader_of(BYTES(""), &name, out);
-	enum metrics_outcome outcome = METRICS_READ;
+	struct row_names names = {0};
 
+	id_map_init(&names.taken, METRIC_NAMES_MAX);
 	buffer_clear(out);
 	for (uint32_t i = 0; i < count; i++) {
+		const struct bytes label = buffer_bytes(&sources[i].label);
 		struct metric_list list = {.rest = buffer_bytes(&sources[i].metrics)};
 
-		if (list.rest.len > 0 && (sources[i].label.len > 0 || out->len > 0))
-			append_metric(out, (struct metric){buffer_bytes(&sources[i].label),
+		if (label.len > 0 || out->len > 0)
+			append_metric(out, (struct metric){label,
 							   buffer_bytes(&sources[i].generic_label),
 							   METRIC_FILE});
-		for (struct metric metric;
-		     outcome == METRICS_READ && metrics_next(&list, &metric);) {
+		for (struct metric metric; metrics_next(&list, &metric);) {
 			buffer_clear(&name);
-			buffer_must_append(&name, buffer_bytes(&sources[i].label));
-			if (name.len > 0)
+			buffer_must_append(&name, label);
+			if (label.len > 0)
 				buffer_must_append(&name, BYTES(":"));
 			buffer_must_append(&name, metric.name);
+			make_unique(&names, &name);
 			metric.name = buffer_bytes(&name);
-			outcome = add_metric(&r, metric);
+			append_metric(out, metric);
 		}
 	}
-	if (outcome != METRICS_READ)
-		buffer_fini(out); /* the caller keeps one for each row */
-	return outcome == METRICS_READ && r.has_long_value ? METRICS_LONG_VALUE : outcome;
+	id_map_fini(&names.taken);
 }

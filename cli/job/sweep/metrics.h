@@ -7,17 +7,11 @@
 #include "core/base/bytes.h"
 
 #define METRICS_SOURCE_MAX (64u << 10)
-#define METRIC_TEXT_MAX    4096u /* for a name, and for a value */
 #define METRIC_OF_LINE     "value"
-/* Of the lists in an index. A sweep whose output is JSON data must not fill it. */
-#define METRICS_ROW_SIZE_MAX   (16u << 10)
-#define METRICS_TOTAL_SIZE_MAX (64u << 20)
-#define METRIC_NAMES_MAX       (1u << 29) /* more than any index holds */
-
-/* Replaces the list of a row that would exceed METRICS_TOTAL_SIZE_MAX. It reads as an empty list. */
-#define METRICS_LEFT_OUT BYTES("left out")
+#define METRIC_NAMES_MAX   (1u << 29) /* more than any index holds */
 
 enum metric_kind {
+	METRIC_ABSENT, /* only in a table's cell */
 	METRIC_NULL = 'n',
 	METRIC_LITERAL = 'l', /* a JSON number as it was written, `true` or `false` */
 	METRIC_TEXT = 't',    /* also NaN and the infinities, which JSON lacks */
@@ -41,21 +35,12 @@ struct metric_list {
 	struct metric_file file; /* of the metric that was removed last */
 };
 
-enum metrics_outcome {
-	METRICS_READ, /* or there are none */
-	METRICS_INVALID,
-	METRICS_REPEATED_KEY,
-	METRICS_TOO_LARGE,
-	METRICS_NO_ROOM,
-	METRICS_LONG_VALUE, /* only in this case are the others in the list */
-	METRICS_OUTCOME_COUNT,
-};
-
-/* These two replace the content of `out`. Nested objects give names such as `test.loss`. */
-enum metrics_outcome metrics_read_object(struct bytes text, struct buffer *out);
+/* These two replace the content of `out`, with all values of the source or with none. Nested objects give
+ * names such as `test.loss`. They return false for what looks like an object, but is invalid or too large. */
+bool metrics_read_object(struct bytes text, struct buffer *out);
 /* The last object that begins a line, or else the only line. `text` is the end of the output, and exceeds
  * METRICS_SOURCE_MAX if the output does. */
-enum metrics_outcome metrics_read_output(struct bytes text, struct buffer *out);
+bool metrics_read_output(struct bytes text, struct buffer *out);
 
 struct metrics_source {
 	const char *name;
@@ -63,9 +48,9 @@ struct metrics_source {
 	struct buffer label, generic_label; /* as in struct metric_file */
 };
 
-/* Replaces the content of `out`. A file's metrics are named LABEL:NAME. */
-enum metrics_outcome metrics_merge(const struct metrics_source *sources, uint32_t count,
-				   struct buffer *out);
+/* Replaces the content of `out`. A file's metrics are named LABEL:NAME, and a repeated name gets ~NUMBER after
+ * it. A file without metrics is listed too. */
+void metrics_merge(const struct metrics_source *sources, uint32_t count, struct buffer *out);
 /* Remove the first metric. Returns false at the end. */
 bool metrics_next(struct metric_list *list, struct metric *out);
 /* Remove all before the next file's metrics. Returns false at the end. */

@@ -12,40 +12,74 @@
 #include "cli/base/files.h"
 #include "cli/base/shell_word.h"
 #include "cli/job/sweep/backup_names.h"
-#include "cli/job/sweep/metric_columns.h"
+#include "cli/job/sweep/metric_log.h"
+#include "cli/job/sweep/metric_reader.h"
 #include "cli/job/sweep/owned_files.h"
 #include "cli/job/sweep/results_table.h"
 #include "cli/job/sweep/results_tree.h"
-#include "cli/job/sweep/row_contents.h"
-#include "cli/job/sweep/row_metrics.h"
 #include "core/os/directory.h"
 #include "core/os/fd.h"
 #include "core/os/tree_removal.h"
 #include "sched/proto/files/results_markers.h"
 
-#define TEMPORARY_FILE     ".witan-results.new"
-#define OUTDATED_FILE      ".witan-outdated"
-#define REPLACED_DIRECTORY ".replaced"
-#define RESUME_ADVICE      "add --resume to `witan run`, to run only the rows that it lacks"
-#define NUMBERED_NAME_SIZE (ELEMENT_NAME_MAX + 16u)
+#define TEMPORARY_FILE        ".witan-results.new"
+#define SECOND_TEMPORARY_FILE ".witan-table.new"
+#define TABLE_CHUNK_SIZE      (64u << 10)
+#define OUTDATED_FILE         ".witan-outdated"
+#define REPLACED_DIRECTORY    ".replaced"
+#define RESUME_ADVICE         "add --resume to `witan run`, to run only the rows that it lacks"
+#define NUMBERED_NAME_SIZE    (ELEMENT_NAME_MAX + 16u)
 
 static int fail_on(const struct results_directory *d, const char *verb, const char *name)
 {
 	return fail(EXIT_ERROR, "cannot %s %s/%s: %s", verb, d->path, name, strerror(errno));
 }
 
+/* A file that gets its name only once it is complete and durable. */
+struct replacement {
+	const struct results_directory *d;
+	const char *name, *temporary_name;
+	int fd;
+};
+
+static int replacement_open(struct replacement *r)
+{
+	(void)unlinkat(r->d->fd, r->temporary_name, 0);
+	r->fd = owned_create_file(r->d->fd, r->temporary_name);
+	return r->fd >= 0 ? EXIT_OK : fail_on(r->d, "write", r->name);
+}
+
+static int replacement_write(const struct replacement *r, struct bytes content)
+{
+	return fd_write_all(r->fd, content) ? EXIT_OK : fail_on(r->d, "write", r->name);
+}
+
+static int replacement_commit(const struct replacement *r)
+{
+	const int parent = r->d->fd;
+
+	if (fsync(r->fd) == 0 && renameat(parent, r->temporary_name, parent, r->name) == 0 &&
+	    fsync(parent) == 0)
+		return EXIT_OK;
+	return fail_on(r->d, "write", r->name);
+}
+
+static void replacement_close(struct replacement *r)
+{
+	fd_close(r->fd);
+	(void)unlinkat(r->d->fd, r->temporary_name, 0);
+}
+
+#define AUTO_REPLACEMENT __attribute__((cleanup(replacement_close))) struct replacement
+
 static int replace_file(const struct results_directory *d, const char *name, struct bytes content)
 {
-	(void)unlinkat(d->fd, TEMPORARY_FILE, 0);
-	AUTO_FD fd = owned_create_file(d->fd, TEMPORARY_FILE);
+	AUTO_REPLACEMENT file = {d, name, TEMPORARY_FILE, -1};
+	int code = replacement_open(&file);
 
-	if (fd >= 0 && fd_write_all(fd, content) && fsync(fd) == 0 &&
-	    renameat(d->fd, TEMPORARY_FILE, d->fd, name) == 0 && fsync(d->fd) == 0)
-		return EXIT_OK;
-	const int code = fail_on(d, "write", name);
-
-	(void)unlinkat(d->fd, TEMPORARY_FILE, 0);
-	return code;
+	if (code == EXIT_OK)
+		code = replacement_write(&file, content);
+	return code == EXIT_OK ? replacement_commit(&file) : code;
 }
 
 int results_directory_write_index(const struct results_directory *d, struct bytes entries)
@@ -56,14 +90,6 @@ int results_directory_write_index(const struct results_directory *d, struct byte
 	    buffer_append(&index, entries) != OK)
 		return fail(EXIT_ERROR, "the table of results is too large");
 	return replace_file(d, RESULTS_INDEX_FILE, buffer_bytes(&index));
-}
-
-void results_directory_set_entries(struct results_directory *d, struct bytes entries)
-{
-	d->entries = entries;
-	d->metrics_size = 0;
-	for (struct results_entry entry; results_index_next(&entries, &entry);)
-		d->metrics_size += entry.metrics.len;
 }
 
 /* An empty file needs no room. */
@@ -126,28 +152,8 @@ static bool is_from_0_5(const struct results_entry *entry)
 	return entry->line.len > 0 && entry->exact_line.len == 0;
 }
 
-static bool lacks_metrics(const struct results_entry *entry)
-{
-	return entry->has_succeeded && entry->stored_attempt > 0 && !entry->has_metrics;
-}
-
-/* Such an entry may not list its contents. */
-static void add_metrics(struct results_directory *d, struct results_entry *entry,
-			struct buffer *storage)
-{
-	AUTO_BUFFER present = BUFFER_INIT(RESULTS_INDEX_MAX);
-	const struct bytes listed = entry->contents;
-
-	if (listed.len == 0 && name_exists_at(d->fd, entry->name) &&
-	    row_contents_list(d, entry->name, &present) == EXIT_OK)
-		entry->contents = buffer_bytes(&present);
-	row_metrics_read(d, entry, &(struct row_download_paths){0}, storage);
-	entry->contents = listed;
-}
-
 static int complete_entries(struct results_directory *d)
 {
-	AUTO_BUFFER metrics = BUFFER_INIT(SIZE_MAX);
 	AUTO_BUFFER exact_line = BUFFER_INIT(SIZE_MAX);
 	AUTO_TABLE_INPUTS names = {0};
 	struct results_entry entry;
@@ -155,9 +161,8 @@ static int complete_entries(struct results_directory *d)
 
 	if (d->header.line.len > 0 && !results_table_read_header(d->header.line, &names))
 		return fail_damaged(d);
-	results_directory_set_entries(d, d->entries);
 	for (struct bytes rest = d->entries; results_index_next(&rest, &entry);)
-		is_needed = is_needed || is_from_0_5(&entry) || lacks_metrics(&entry);
+		is_needed = is_needed || is_from_0_5(&entry);
 	if (!is_needed)
 		return EXIT_OK;
 	buffer_clear(&d->completed);
@@ -165,8 +170,6 @@ static int complete_entries(struct results_directory *d)
 		if (is_from_0_5(&entry) &&
 		    !results_table_complete_entry(&entry, &names.columns, &exact_line))
 			return fail_damaged(d);
-		if (lacks_metrics(&entry))
-			add_metrics(d, &entry, &metrics);
 		if (results_index_add_entry(&d->completed, &entry) != OK)
 			return fail(EXIT_ERROR, "the table of results is too large");
 	}
@@ -365,6 +368,7 @@ static int write_ignore_file(const struct results_directory *d)
 static int claim(struct results_directory *d, const char *named_by)
 {
 	snprintf(d->header.named_by, sizeof(d->header.named_by), "%s", named_by ? named_by : "");
+	metric_log_delete_if_unused(d, BYTES(""));
 	const int code = results_directory_clear_outdated(d);
 
 	return code == EXIT_OK ? write_ignore_file(d) : code;
@@ -545,57 +549,69 @@ void results_directory_finish(struct results_directory *d, const char *name)
 
 /* --- Saving --- */
 
-static void warn_once_of_overflow(const struct metric_columns *metrics)
+/* Empties `lines`. */
+static int write_lines(struct result_lines *lines, const struct replacement *csv,
+		       const struct replacement *json)
 {
-	static bool has_warned_of_size, has_warned_of_width;
+	int code = replacement_write(csv, buffer_bytes(&lines->csv));
 
-	if (metrics->is_incomplete) {
-		if (!has_warned_of_size)
-			fail(EXIT_OK,
-			     "warning: the tables have no metrics, as those exceed 64 MiB in "
-			     "all; read them from the rows' files");
-		has_warned_of_size = true;
-	} else if (metrics->csv_count < metrics->count && !has_warned_of_width) {
-		fail(EXIT_OK,
-		     "warning: " RESULTS_TABLE " has room for only %u metrics; " RESULTS_EXACT_TABLE
-		     " has them all",
-		     metrics->csv_count);
-		has_warned_of_width = true;
-	}
+	if (code == EXIT_OK)
+		code = replacement_write(json, buffer_bytes(&lines->json));
+	buffer_clear(&lines->csv);
+	buffer_clear(&lines->json);
+	return code;
 }
 
-static enum err build_tables(struct bytes header, struct bytes entries, struct result_lines *out)
+static int add_row(struct metric_reader *metrics, struct results_entry entry,
+		   const struct columns *inputs, struct result_lines *lines)
 {
-	AUTO_TABLE_INPUTS names = {0};
 	AUTO_RESULT_LINES forgotten;
-	AUTO_METRIC_COLUMNS metrics;
-	struct results_entry entry;
-	const bool has_header = results_table_read_header(header, &names);
+	struct metric_list list;
 
 	result_lines_init(&forgotten);
-	if (!has_header) { /* no element was left to tell whether there are inputs */
-		results_table_header(&names.columns, &forgotten.csv);
-		header = buffer_bytes(&forgotten.csv);
+	if (entry.is_forgotten) {
+		results_table_forgotten_row(entry.index, inputs, &forgotten);
+		entry.line = buffer_bytes(&forgotten.csv);
+		entry.exact_line = buffer_bytes(&forgotten.json);
 	}
-	metric_columns_init(&metrics, entries, &names.columns);
-	warn_once_of_overflow(&metrics);
-	enum err err = results_table_append_header(out, header);
+	if (entry.line.len == 0)
+		return EXIT_OK;
+	if (results_table_append_row(lines, &entry) != OK)
+		return fail(EXIT_ERROR, "out of memory");
+	const int code = metric_reader_read(metrics, &entry, &list);
 
-	if (err == OK)
-		metric_columns_extend_header(&metrics, out);
-	while (err == OK && results_index_next(&entries, &entry)) {
-		if (entry.is_forgotten) {
-			results_table_forgotten_row(entry.index, &names.columns, &forgotten);
-			entry.line = buffer_bytes(&forgotten.csv);
-			entry.exact_line = buffer_bytes(&forgotten.json);
-		}
-		if (entry.line.len == 0)
-			continue;
-		err = results_table_append_row(out, &entry);
-		if (err == OK)
-			metric_columns_extend_row(&metrics, &entry, out);
+	metric_columns_extend_row(&metrics->columns, list, lines);
+	return code;
+}
+
+static int fill_tables(const struct results_directory *d, struct bytes entries,
+		       const struct replacement *csv, const struct replacement *json)
+{
+	AUTO_TABLE_INPUTS names = {0};
+	AUTO_BUFFER plain_header = BUFFER_INIT(SIZE_MAX);
+	AUTO_RESULT_LINES lines;
+	struct metric_reader metrics;
+	struct bytes header = d->header.line;
+
+	result_lines_init(&lines);
+	if (!results_table_read_header(header, &names)) {
+		/* No element was left to tell whether there are inputs. */
+		results_table_header(&names.columns, &plain_header);
+		header = buffer_bytes(&plain_header);
 	}
-	return err;
+	if (results_table_append_header(&lines, header) != OK)
+		return fail(EXIT_ERROR, "out of memory");
+	int code =
+		metric_reader_open(&metrics, d, entries, &names.columns, (struct metric_filter){0});
+
+	metric_columns_extend_header(&metrics.columns, &lines);
+	for (struct results_entry entry; code == EXIT_OK && results_index_next(&entries, &entry);) {
+		code = add_row(&metrics, entry, &names.columns, &lines);
+		if (code == EXIT_OK && lines.csv.len + lines.json.len >= TABLE_CHUNK_SIZE)
+			code = write_lines(&lines, csv, json);
+	}
+	metric_reader_close(&metrics);
+	return code == EXIT_OK ? write_lines(&lines, csv, json) : code;
 }
 
 /* In an older results directory, a user's file or an element's directory could have that name. */
@@ -608,9 +624,10 @@ static int claim_exact_table(struct results_directory *d)
 	const bool is_taken = fstatat(d->fd, RESULTS_EXACT_TABLE, &st, AT_SYMLINK_NOFOLLOW) == 0;
 
 	if (is_taken && S_ISDIR(st.st_mode))
-		return fail(EXIT_OK,
-			    "warning: %s/" RESULTS_EXACT_TABLE
-			    " is a directory, so only " RESULTS_TABLE " is written",
+		return fail(EXIT_ERROR,
+			    "cannot write %s/" RESULTS_EXACT_TABLE
+			    ", which is a directory; move it away or, if it is a row's, give "
+			    "--results a new directory",
 			    d->path);
 	d->header.has_exact_table = true;
 	if (!is_taken)
@@ -623,20 +640,28 @@ static int claim_exact_table(struct results_directory *d)
 
 int results_directory_sync(struct results_directory *d)
 {
+	if (d->has_unsynced_metrics) {
+		if (!pending_syncs_enter(&d->unsynced, d->fd))
+			return fail_on(d, "open", "");
+		pending_syncs_add(&d->unsynced, d->fd, METRIC_LOG_FILE);
+		d->has_unsynced_metrics = false;
+	}
 	return pending_syncs_flush(&d->unsynced) ? EXIT_OK : fail_on(d, "sync", "");
 }
 
 int results_directory_write_tables(const struct results_directory *d, struct bytes entries)
 {
-	AUTO_RESULT_LINES tables;
-	int code = EXIT_OK;
+	AUTO_REPLACEMENT csv = {d, RESULTS_TABLE, TEMPORARY_FILE, -1};
+	AUTO_REPLACEMENT json = {d, RESULTS_EXACT_TABLE, SECOND_TEMPORARY_FILE, -1};
+	int code = replacement_open(&csv);
 
-	result_lines_init(&tables);
-	if (build_tables(d->header.line, entries, &tables) != OK)
-		return fail(EXIT_ERROR, "out of memory");
-	if (d->header.has_exact_table)
-		code = replace_file(d, RESULTS_EXACT_TABLE, buffer_bytes(&tables.json));
-	return code == EXIT_OK ? replace_file(d, RESULTS_TABLE, buffer_bytes(&tables.csv)) : code;
+	if (code == EXIT_OK)
+		code = replacement_open(&json);
+	if (code == EXIT_OK)
+		code = fill_tables(d, entries, &csv, &json);
+	if (code == EXIT_OK && d->header.has_exact_table)
+		code = replacement_commit(&json);
+	return code == EXIT_OK ? replacement_commit(&csv) : code;
 }
 
 int results_directory_save(struct results_directory *d, struct bytes entries)
@@ -647,7 +672,9 @@ int results_directory_save(struct results_directory *d, struct bytes entries)
 		code = results_directory_sync(d);
 	if (code == EXIT_OK)
 		code = results_directory_write_index(d, entries);
-	if (code == EXIT_OK)
-		code = results_directory_write_tables(d, entries);
+	if (code != EXIT_OK)
+		return code;
+	metric_log_delete_if_unused(d, entries);
+	code = results_directory_write_tables(d, entries);
 	return code == EXIT_OK && d->is_tree ? results_tree_deliver(d, entries) : code;
 }

@@ -5,6 +5,7 @@
  *     NAME/                an element's files, and its `stdout` and `stderr`
  *     .replaced/NAME.N/    what NAME held before its row changed or ran again; nothing is deleted
  *     .witan-results       the index (results_index.h)
+ *     .witan-metrics       the rows' metrics (metric_log.h)
  *     .witan-outdated      exists while the index lacks the plan of a --resume
  *     .witanignore         keeps all of this out of an upload of a parent directory
  *
@@ -27,7 +28,7 @@ struct results_directory {
 	struct buffer completed; /* or the entries from this, if some lack the later fields */
 	struct pending_syncs unsynced;
 	bool is_being_written; /* after results_directory_read() */
-	size_t metrics_size;   /* of the entries, and of those that have been stored since */
+	bool has_unsynced_metrics;
 
 	/* See results_tree.h. */
 	bool is_tree;
@@ -66,7 +67,6 @@ int results_directory_open_any(struct results_directory *d, const char *path, co
 int results_directory_read(struct results_directory *d, const char *path);
 /* Whether this can be the folder of --to: it must be new, empty, or such a folder already. */
 int results_directory_check_tree(const char *tree);
-void results_directory_set_entries(struct results_directory *d, struct bytes entries);
 /* So that the next stage refuses the directory if a plan cannot be recorded, as on a full disk. */
 int results_directory_mark_outdated(const struct results_directory *d);
 int results_directory_clear_outdated(const struct results_directory *d);

@@ -30,6 +30,12 @@ struct results_header {
 	uint32_t element_count; /* of the last job that was gathered; 0 if it is not recorded */
 };
 
+/* Where a row's list is in the log of metrics (metric_log.h). All zero for an empty list. */
+struct metrics_place {
+	uint64_t offset, size;
+	struct id hash;
+};
+
 struct results_entry {
 	uint32_t index;
 	char name[ELEMENT_NAME_MAX + 1]; /* of its directory */
@@ -51,9 +57,9 @@ struct results_entry {
 	struct result_origin origin;
 	uint64_t
 		kept_for; /* the result_origin_hash() of another, for which it has been kept; or 0 */
-	struct bytes contents;   /* see row_contents.h */
-	bool has_metrics;        /* they have been looked for */
-	struct bytes metrics;    /* see metrics.h */
+	struct bytes contents; /* see row_contents.h */
+	bool has_metrics;      /* they have been looked for */
+	struct metrics_place metrics;
 	struct bytes tree_files; /* see results_tree.h */
 };
 

@@ -8,7 +8,7 @@
 #include "cli/base/fail.h"
 #include "cli/base/files.h"
 #include "cli/job/sweep/finished_results.h"
-#include "cli/job/sweep/metric_columns.h"
+#include "cli/job/sweep/metric_reader.h"
 #include "core/base/bytes_ops.h"
 #include "core/base/suggest.h"
 #include "core/base/text.h"
@@ -32,8 +32,9 @@ struct next_stage {
 };
 
 /* Columns identify a row, so a metric that the job does not use must not become one. */
-static bool uses_metric(const struct next_stage *stage, struct bytes name)
+static bool uses_metric(const void *context, struct bytes name)
 {
+	const struct next_stage *stage = context;
 	const struct job_spec *spec = stage->spec;
 	const struct columns only = {.names = {name}, .count = 1};
 
@@ -57,22 +58,8 @@ static bool add_header(struct next_stage *stage, struct input_table *table)
 
 		if (!uses_metric(stage, name))
 			continue;
-		if (stage->metrics->is_incomplete)
-			return input_table_fail(
-				table,
-				"{%.*s} is no column, as the metrics exceed 64 MiB in "
-				"all; read it from the files in {" DIRECTORY_COLUMN "}",
-				BYTES_ARG(input_table_excerpt(name)));
 		const uint32_t other = columns_find_variable(&header, name);
 
-		if (other <= stage->inputs->count) { /* an input, or DIRECTORY_COLUMN */
-			input_table_warn(
-				table,
-				"the metric `%.*s` is left out: its variable is that of {%.*s}",
-				BYTES_ARG(input_table_excerpt(name)),
-				BYTES_ARG(input_table_excerpt(header.names[other])));
-			continue;
-		}
 		if (other < header.count)
 			return input_table_fail(
 				table,
@@ -109,20 +96,24 @@ static const char *closer_name(struct bytes name, const char *first, const char 
 	return closest ? closest : first;
 }
 
-/* If `name` is LABEL:KEY and no metric, a metric with the same label or key. Otherwise NULL. */
+static bool is_column(const struct next_stage *stage, struct bytes name)
+{
+	for (uint32_t i = 0; i < stage->metrics->count; i++)
+		if (bytes_equal(bytes_str(stage->metrics->names[i]), name))
+			return true;
+	return columns_find(stage->inputs, name) < stage->inputs->count;
+}
+
+/* A metric with the same label or key as LABEL:KEY, or NULL. */
 static const char *find_meant_metric(const struct metric_columns *metrics, struct bytes name)
 {
 	struct bytes key, other_key;
 	const struct bytes label = split_label(name, &key);
 	const char *meant = NULL;
 
-	if (bytes_has_prefix(key, BYTES("."))) /* jq's path, or Python's format */
-		return NULL;
-	for (uint32_t i = 0; label.len > 0 && i < metrics->count; i++) {
+	for (uint32_t i = 0; i < metrics->count; i++) {
 		const struct bytes other = bytes_str(metrics->names[i]);
 
-		if (bytes_equal(other, name))
-			return NULL;
 		if (bytes_equal(split_label(other, &other_key), label) ||
 		    bytes_equal(other_key, key))
 			meant = closer_name(name, meant, metrics->names[i]);
@@ -139,6 +130,29 @@ static bool is_plain_word(struct bytes word)
 	return placeholder_is_plain_text(word);
 }
 
+static bool check_label(const struct next_stage *stage, struct bytes name,
+			struct input_table *table)
+{
+	struct bytes key;
+	const struct bytes label = split_label(name, &key);
+
+	if (label.len == 0 || bytes_has_prefix(key, BYTES("."))) /* jq's path, or Python's format */
+		return true;
+	if (is_column(stage, name))
+		return true;
+	const char *meant = find_meant_metric(stage->metrics, name);
+
+	if (meant)
+		return input_table_fail(table, "no row has `%.*s`; did you mean {%.80s}?",
+					BYTES_ARG(input_table_excerpt(name)), meant);
+	if (metric_files_have_label(&stage->metrics->files, label))
+		return input_table_fail(table,
+					"no row has the metric `%.*s`; if its file is too large "
+					"for metrics, read that in {" DIRECTORY_COLUMN "}",
+					BYTES_ARG(input_table_excerpt(name)));
+	return true;
+}
+
 /* The usual check for unknown columns leaves names with a colon to the program. */
 static bool check_labels(const struct next_stage *stage, struct bytes words,
 			 struct input_table *table)
@@ -150,14 +164,9 @@ static bool check_labels(const struct next_stage *stage, struct bytes words,
 
 		if (!is_plain_word(rest))
 			continue;
-		while (placeholder_next(&rest, &before, &name)) {
-			const char *meant = find_meant_metric(stage->metrics, name);
-
-			if (meant && columns_find(stage->inputs, name) == stage->inputs->count)
-				return input_table_fail(
-					table, "no row has `%.*s`; did you mean {%.80s}?",
-					BYTES_ARG(input_table_excerpt(name)), meant);
-		}
+		while (placeholder_next(&rest, &before, &name))
+			if (!check_label(stage, name, table))
+				return false;
 	}
 	return true;
 }
@@ -188,10 +197,9 @@ static int report_lacking(const struct next_stage *stage)
 		    stage->lacking_count, path, stage->first_lacking, stage->first_lacked, path);
 }
 
-static bool find_value(const struct next_stage *stage, const struct results_entry *entry,
-		       uint32_t column, struct bytes *out)
+static bool find_value(const struct next_stage *stage, struct metric_list list, uint32_t column,
+		       struct bytes *out)
 {
-	struct metric_list list = metrics_of_entry(entry);
 	struct metric metric;
 
 	for (uint32_t position; metric_columns_next(stage->metrics, &list, &metric, &position);) {
@@ -203,7 +211,7 @@ static bool find_value(const struct next_stage *stage, const struct results_entr
 }
 
 static bool add_row(struct next_stage *stage, const struct results_entry *entry,
-		    struct input_table *table)
+		    struct metric_list metrics, struct input_table *table)
 {
 	AUTO_TABLE_INPUTS row = {0};
 	const struct results_path in_place = results_path(stage->d->path, entry->name);
@@ -215,7 +223,7 @@ static bool add_row(struct next_stage *stage, const struct results_entry *entry,
 	values[row.columns.count++] =
 		bytes_str(stage->spec->directory[0] ? in_place.s : entry->name);
 	for (uint32_t i = 0; i < stage->passed_count; i++) {
-		if (!find_value(stage, entry, stage->passed[i], &values[row.columns.count++])) {
+		if (!find_value(stage, metrics, stage->passed[i], &values[row.columns.count++])) {
 			note_lacking(stage, entry, stage->passed[i]);
 			return true;
 		}
@@ -223,31 +231,51 @@ static bool add_row(struct next_stage *stage, const struct results_entry *entry,
 	return input_table_add_row(table, values, row.columns.count);
 }
 
+static int fill_table(struct next_stage *stage, struct metric_reader *reader,
+		      struct input_table *table)
+{
+	const struct results_directory *d = stage->d;
+	struct results_entry entry;
+	bool is_valid = add_header(stage, table) && check_labels(stage, stage->spec->env, table);
+
+	for (uint32_t i = 0; is_valid && i < job_spec_step_count(stage->spec); i++)
+		is_valid = check_labels(stage, job_spec_step(stage->spec, i).command, table);
+	for (struct bytes rest = d->entries; is_valid && results_index_next(&rest, &entry);) {
+		struct metric_list metrics = {0};
+
+		if (!finished_results_include(d, &entry))
+			continue;
+		const int code = stage->passed_count > 0
+					 ? metric_reader_read(reader, &entry, &metrics)
+					 : EXIT_OK;
+
+		if (code != EXIT_OK)
+			return code;
+		is_valid = add_row(stage, &entry, metrics, table);
+	}
+	return is_valid ? EXIT_OK : fail(EXIT_USAGE, "%s: %s", d->path, table->error);
+}
+
 static int add_rows(const struct results_directory *d, const struct job_spec *spec,
 		    struct bytes other_uses, struct input_table *table)
 {
 	AUTO_TABLE_INPUTS inputs = {0};
-	AUTO_METRIC_COLUMNS metrics;
+	struct metric_reader reader;
 	struct next_stage stage = {.d = d,
 				   .spec = spec,
 				   .inputs = &inputs.columns,
-				   .metrics = &metrics,
+				   .metrics = &reader.columns,
 				   .other_uses = other_uses};
-	struct results_entry entry;
 
 	(void)results_table_read_header(d->header.line, &inputs);
-	metric_columns_init(&metrics, d->entries, &inputs.columns);
-	bool is_valid = add_header(&stage, table) && check_labels(&stage, spec->env, table);
+	int code = metric_reader_open(&reader, d, d->entries, &inputs.columns,
+				      (struct metric_filter){uses_metric, &stage});
 
-	for (uint32_t i = 0; is_valid && i < job_spec_step_count(spec); i++)
-		is_valid = check_labels(&stage, job_spec_step(spec, i).command, table);
-	for (struct bytes rest = d->entries; is_valid && results_index_next(&rest, &entry);)
-		if (finished_results_include(d, &entry))
-			is_valid = add_row(&stage, &entry, table);
-	if (!is_valid)
-		return fail(EXIT_USAGE, "%s: %s", d->path, table->error);
-	const int code = report_lacking(&stage);
-
+	if (code == EXIT_OK)
+		code = fill_table(&stage, &reader, table);
+	if (code == EXIT_OK)
+		code = report_lacking(&stage);
+	metric_reader_close(&reader);
 	if (code != EXIT_OK)
 		return code;
 	return table->lines.count > 0 ? EXIT_OK

@@ -6,62 +6,68 @@
 #include <limits.h>
 #include <stdlib.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "cli/base/fail.h"
 #include "cli/job/sweep/metrics.h"
+#include "core/base/grow.h"
 #include "core/os/fd.h"
 
+/* More are a data set. This also limits the size of a row's list. */
 #define JSON_FILES_MAX 64u
 
-static void warn_once(const struct results_directory *d, const char *path,
-		      enum metrics_outcome outcome)
-{
-	static const char *const problems[METRICS_OUTCOME_COUNT] = {
-		[METRICS_INVALID] = "gives no columns, as it is not one valid JSON object in UTF-8",
-		[METRICS_REPEATED_KEY] = "gives no columns, as two of its values have one name",
-		[METRICS_TOO_LARGE] = "gives no columns, as it exceeds 64 KiB or 64 JSON files",
-		[METRICS_LONG_VALUE] = "has a value of more than 4 KiB, which the tables leave out",
-		[METRICS_NO_ROOM] = "gives no columns, as its metrics exceed 16 KiB"};
-	static bool has_warned[METRICS_OUTCOME_COUNT];
+struct source_list {
+	struct metrics_source *items;
+	uint32_t count, capacity;
+};
 
-	if (outcome == METRICS_READ || has_warned[outcome])
-		return;
-	has_warned[outcome] = true;
-	fail(EXIT_OK, "warning: %s/%s %s; further such rows are not named", d->path, path,
-	     problems[outcome]);
+static void mention_data(const struct results_directory *d, const char *path, const char *reason)
+{
+	static bool has_mentioned;
+
+	if (!has_mentioned)
+		fail(EXIT_OK, "%s/%s %s; further such rows are not named", d->path, path, reason);
+	has_mentioned = true;
+}
+
+static int fail_to_read(const struct results_directory *d, const char *path)
+{
+	return fail(EXIT_ERROR, "cannot read %s/%s: %s", d->path, path, strerror(errno));
 }
 
 /* A link could lead to any file of this machine, and gives nothing. */
-static void read_source(const struct results_directory *d, const char *directory,
-			struct metrics_source *source)
+static int read_source(const struct results_directory *d, const char *directory,
+		       struct metrics_source *source)
 {
-	/* One byte more shows that a file is too large. */
-	static char text[METRICS_SOURCE_MAX + 1];
+	/* The room beyond the limit shows that a source is too large. */
+	AUTO_BUFFER text = BUFFER_INIT(2 * METRICS_SOURCE_MAX);
+	const bool is_output = source->label.len == 0;
 	char path[PATH_MAX + ELEMENT_NAME_MAX];
+	struct stat st;
 
 	snprintf(path, sizeof(path), "%s/%s", directory, source->name);
-	buffer_init(&source->metrics, SIZE_MAX);
-	const int fd = openat(d->fd, path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
-	FILE *file = fd >= 0 ? fdopen(fd, "r") : NULL;
+	AUTO_FD fd = openat(d->fd, path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
 
-	if (!file) {
-		if (errno != ELOOP && errno != ENOENT)
-			fail(EXIT_OK, "warning: cannot read %s/%s: %s", d->path, path,
-			     strerror(errno));
-		fd_close(fd);
-		return;
-	}
-	const bool is_output = source->label.len == 0;
+	if (fd < 0 && (errno == ELOOP || errno == ENOENT))
+		return EXIT_OK;
+	if (fd < 0 || fstat(fd, &st) != 0)
+		return fail_to_read(d, path);
+	if (!S_ISREG(st.st_mode))
+		return EXIT_OK;
+	if (is_output && st.st_size > METRICS_SOURCE_MAX &&
+	    lseek(fd, -(off_t)(METRICS_SOURCE_MAX + 1), SEEK_END) < 0)
+		return fail_to_read(d, path);
+	if (!fd_read_all(fd, &text) && errno != EFBIG)
+		return fail_to_read(d, path);
+	const bool is_usable = is_output
+				       ? metrics_read_output(buffer_bytes(&text), &source->metrics)
+				       : metrics_read_object(buffer_bytes(&text), &source->metrics);
 
-	if (is_output) /* this fails if it is shorter */
-		(void)fseek(file, -(long)sizeof(text), SEEK_END);
-	const struct bytes content = bytes_of(text, fread(text, 1, sizeof(text), file));
-
-	if (!ferror(file))
-		warn_once(d, path,
-			  is_output ? metrics_read_output(content, &source->metrics)
-				    : metrics_read_object(content, &source->metrics));
-	fclose(file);
+	if (!is_usable)
+		mention_data(
+			d, path,
+			"has no metrics, as it is not one valid JSON object of at most 64 KiB");
+	return EXIT_OK;
 }
 
 static bool is_json_file(struct bytes name)
@@ -78,55 +84,60 @@ static int compare_sources(const void *left, const void *right)
 	return strcmp(a->name, b->name);
 }
 
-/* Returns how many there are, or 0 if they are too many. */
-static uint32_t find_files(const struct results_directory *d, const struct results_entry *entry,
-			   struct metrics_source *out)
+static struct metrics_source *add_source(struct source_list *sources, const char *name)
 {
-	uint32_t count = 0;
+	GROW(sources->items, sources->capacity, sources->count + 1, 4);
+	sources->items[sources->count] = (struct metrics_source){
+		name, BUFFER_INIT(SIZE_MAX), BUFFER_INIT(SIZE_MAX), BUFFER_INIT(SIZE_MAX)};
+	return &sources->items[sources->count++];
+}
 
-	for (struct bytes rest = entry->contents; rest.len > 0;) {
-		const struct bytes name = bytes_split(rest, '\0', &rest);
+static void source_list_fini(struct source_list *sources)
+{
+	for (uint32_t i = 0; i < sources->count; i++) {
+		buffer_fini(&sources->items[i].metrics);
+		buffer_fini(&sources->items[i].label);
+		buffer_fini(&sources->items[i].generic_label);
+	}
+	free(sources->items);
+}
+
+static void add_files(struct source_list *sources, struct bytes contents,
+		      const struct row_download_paths *downloads)
+{
+	while (contents.len > 0) {
+		const struct bytes name = bytes_split(contents, '\0', &contents);
 
 		if (!is_json_file(name))
 			continue;
-		if (count == JSON_FILES_MAX) {
-			warn_once(d, entry->name, METRICS_TOO_LARGE);
-			return 0;
-		}
-		out[count++] = (struct metrics_source){.name = (const char *)name.data};
+		struct metrics_source *source = add_source(sources, (const char *)name.data);
+
+		metric_label_of_file(downloads, name, &source->label, &source->generic_label);
 	}
-	qsort(out, count, sizeof(*out), compare_sources);
-	return count;
+	if (sources->count > 1)
+		qsort(sources->items, sources->count, sizeof(*sources->items), compare_sources);
 }
 
-void row_metrics_read(struct results_directory *d, struct results_entry *entry,
-		      const struct row_download_paths *downloads, struct buffer *storage)
+int row_metrics_read(const struct results_directory *d, const struct results_entry *entry,
+		     const struct row_download_paths *downloads, struct buffer *out)
 {
 	const struct output_name output = element_output_name("stdout", entry->stdout_name);
-	struct metrics_source sources[JSON_FILES_MAX + 1];
-	uint32_t count = find_files(d, entry, sources);
+	struct source_list sources = {0};
+	uint32_t first_to_read = 0;
+	int code = EXIT_OK;
 
-	for (uint32_t i = 0; i < count; i++) {
-		buffer_init(&sources[i].label, SIZE_MAX);
-		buffer_init(&sources[i].generic_label, SIZE_MAX);
-		metric_label_of_file(downloads, bytes_str(sources[i].name), &sources[i].label,
-				     &sources[i].generic_label);
+	add_files(&sources, entry->contents, downloads);
+	if (sources.count > JSON_FILES_MAX) {
+		mention_data(
+			d, entry->name,
+			"has more than 64 JSON files, so they count as data, and not as metrics");
+		first_to_read = sources.count;
 	}
 	if (entry->stdout_name > 0 && !entry->is_cut)
-		sources[count++] = (struct metrics_source){.name = output.s};
-	for (uint32_t i = 0; i < count; i++)
-		read_source(d, entry->name, &sources[i]);
-	warn_once(d, entry->name, metrics_merge(sources, count, storage));
-	for (uint32_t i = 0; i < count; i++) {
-		buffer_fini(&sources[i].metrics);
-		buffer_fini(&sources[i].label);
-		buffer_fini(&sources[i].generic_label);
-	}
-	entry->metrics = buffer_bytes(storage);
-	if (storage->len > 0 && d->metrics_size + storage->len > METRICS_TOTAL_SIZE_MAX) {
-		buffer_fini(storage);
-		entry->metrics = METRICS_LEFT_OUT;
-	}
-	d->metrics_size += entry->metrics.len;
-	entry->has_metrics = true;
+		(void)add_source(&sources, output.s);
+	for (uint32_t i = first_to_read; code == EXIT_OK && i < sources.count; i++)
+		code = read_source(d, entry->name, &sources.items[i]);
+	metrics_merge(sources.items, sources.count, out);
+	source_list_fini(&sources);
+	return code;
 }

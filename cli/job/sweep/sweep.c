@@ -263,7 +263,7 @@ static int read_directory(struct sweep *sweep)
 	sweep->earlier_header = d->header;
 	if (code != EXIT_OK || !results_directory_is_empty(d))
 		return code == EXIT_OK ? match_columns(sweep) : code;
-	results_directory_set_entries(d, BYTES(""));
+	d->entries = BYTES("");
 	snprintf(d->header.named_by, sizeof(d->header.named_by), "%s", named_by ? named_by : "");
 	return EXIT_OK;
 }
@@ -445,7 +445,7 @@ int sweep_record_submission(struct sweep *sweep, struct client *c, int code, str
 	}
 	d->header.job = job;
 	d->header.pending_key[0] = '\0';
-	results_directory_set_entries(d, sweep->start.entries);
+	d->entries = sweep->start.entries;
 	code = results_directory_save(d, d->entries);
 	if (code != EXIT_OK)
 		fail(code, "job %.8s is running; once the cause is fixed, repeat this command",
