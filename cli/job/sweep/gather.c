@@ -491,7 +491,8 @@ static void mention_failed_files(const struct gatherer *g)
 	}
 }
 
-/* Those with a gap are reported with it. */
+/* Those with a gap are reported with it. The others are no error of the fetch, which has stored all that they
+ * left, as it has for those that failed. */
 static void mention_cancelled(const struct gatherer *g)
 {
 	const struct gathered_row *first = NULL;
@@ -502,9 +503,8 @@ static void mention_cancelled(const struct gatherer *g)
 			first = e;
 	if (first)
 		fail(EXIT_OK,
-		     "warning: %u of %u elements (first index %u) were cancelled, and have no "
-		     "complete "
-		     "result; to run them, repeat `witan run` with --results and --resume",
+		     "%u of %u elements (first index %u) were cancelled, as the tables show; to "
+		     "run them, repeat `witan run` with --results and --resume",
 		     count, g->rows.count, first->entry.index);
 }
 
