@@ -158,7 +158,8 @@ static const char *spawn_refusal(const struct event *event)
 
 	if (event->spawned.workdir_missing)
 		return end_reason_wire_text(END_REASON_NO_WORKDIR);
-	if (event->spawned.err == ERR_AUTH) /* the launcher refused, or `is_not_here` */
+	if (event->spawned.err ==
+	    ERR_AUTH) /* the launcher or the keeper refused, or `is_not_here` */
 		return event->spawned.reason;
 	return event->spawned.err == ERR_IO && os_error_is_transient(errnum) ? strerror(errnum)
 									     : NULL;

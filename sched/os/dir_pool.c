@@ -184,7 +184,7 @@ static bool add_keeper_entry(int dir_fd, const char *name)
 	return false;
 }
 
-static bool put_if_all_pass(const char *path, bool (*visit)(int, const char *))
+bool dir_pool_put_unused(const char *path, bool keeps_files)
 {
 	char parent[KEEPER_TEXT_MAX];
 
@@ -195,18 +195,9 @@ static bool put_if_all_pass(const char *path, bool (*visit)(int, const char *))
 	*name++ = '\0';
 	AUTO_FD dir_fd = open(parent, O_PATH | O_DIRECTORY | O_CLOEXEC);
 
-	return dir_fd >= 0 && is_attempt_name(name) && all_entries_pass(dir_fd, name, visit) &&
+	return dir_fd >= 0 && is_attempt_name(name) &&
+	       all_entries_pass(dir_fd, name, keeps_files ? is_untouched : drop_if_untouched) &&
 	       add_keeper_entry(dir_fd, name);
-}
-
-bool dir_pool_put_unused(const char *path)
-{
-	return put_if_all_pass(path, is_untouched);
-}
-
-bool dir_pool_put_without_files(const char *path)
-{
-	return put_if_all_pass(path, drop_if_untouched);
 }
 
 static bool take_numbered(const char *path, unsigned number)

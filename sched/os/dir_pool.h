@@ -18,11 +18,10 @@
  * attempt directory or the pool is full; some of its files may be gone by then. */
 bool dir_pool_put(int dir_fd, const char *name);
 /* For the keeper: add an attempt directory if it contains only empty output files and an empty
- * workdir. Otherwise leave it unchanged and return false. */
-bool dir_pool_put_unused(const char *path);
-/* The same, after a job that was too short to need output files. It deletes those of earlier jobs,
- * because each further short job would otherwise pay for checking them. */
-bool dir_pool_put_without_files(const char *path);
+ * workdir. Otherwise return false. `keeps_files` is false after a job that was too short to need
+ * output files. The empty ones of earlier jobs are then deleted, because each further short job would
+ * otherwise pay for checking them. */
+bool dir_pool_put_unused(const char *path, bool keeps_files);
 /* Rename a pooled directory to the absolute path `to`. False if none is available. Prefers one
  * that an isolated job with `guard_gid` has used (0: no isolated job), since it can keep its
  * workdir. */

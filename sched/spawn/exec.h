@@ -43,7 +43,7 @@ struct launch_result {
 	uint32_t uid;
 	int launcher_fd; /* the connection to that process */
 	/* ERR_NOT_FOUND, ERR_DENIED: cannot execute; ERR_IO: setup failed; ERR_AUTH: the launcher
-	 * refused */
+	 * or the keeper refused, and the job can run elsewhere */
 	enum err err;
 	int32_t errnum;
 	uint64_t err_size;      /* after a failure: of the message in the job's stderr */

@@ -21,8 +21,9 @@
 #define SCARCE_LOW_FACTOR 4u
 /* A cache's baseline is renewed after this many times as long as the last renewal has taken. */
 #define CACHE_REST_FACTOR 100u
-/* A survey delays the start of jobs for at most this long. */
+/* A spawn that has waited this long for a survey is refused. */
 #define SPAWN_DELAY_MAX_US (10 * SECOND_US)
+#define SPAWN_REFUSAL      "the worker is still measuring the cache of the job's owner"
 /* Beyond this, unused caches are forgotten. */
 #define WATCHED_CACHES_MAX 1024u
 
@@ -133,10 +134,14 @@ void children_read_disks(struct children *c)
 		disk_pressure_update(&watch->pressure[disk][i], level);
 		if (watch->sample.period == previous.period)
 			continue;
+		const struct disk_level last = previous.levels[disk][i];
+		/* Likewise the last one before it, with what a job wrote as it ended. */
+		const uint64_t consumed =
+			last.consumed + last.free - min_u64(first.free, last.free);
+
 		disk_pressure_restart(&watch->pressure[disk][i], first);
 		for (uint32_t k = 0; k < watch->cache_count; k++)
-			cache_baseline_end_period(&watch->caches[k].baselines[disk][i],
-						  previous.levels[disk][i].consumed);
+			cache_baseline_end_period(&watch->caches[k].baselines[disk][i], consumed);
 	}
 	note_latest_start(c);
 	describe_disks(watch);
@@ -205,10 +210,15 @@ void children_watch_cache(struct children *c, const struct child *child, bool is
 
 	if (cache->first_user == 0)
 		cache->first_user = child->tree.leader;
-	if (is_new)
-		FOR_EACH_RESOURCE (disk, i)
-			cache->baselines[disk][i] = cache_baseline_of(
-				(struct job_size){0}, watch->sample.levels[disk][i]);
+	if (is_new || cache->is_unchanged)
+		FOR_EACH_RESOURCE (disk, i) {
+			struct cache_baseline *baseline = &cache->baselines[disk][i];
+
+			*baseline =
+				cache_baseline_of(is_new ? (struct job_size){0} : baseline->size,
+						  watch->sample.levels[disk][i]);
+		}
+	cache->is_unchanged = false;
 }
 
 static bool has_stale_baseline(const struct disk_watch *watch, const struct watched_cache *cache)
@@ -235,13 +245,16 @@ static bool has_disk_changed_during(const struct job_survey *survey)
 /* A size that may include what is filling the disk is no baseline. */
 static void record_baselines(struct disk_watch *watch, const struct job_survey *survey)
 {
-	if (!survey->is_complete || has_disk_changed_during(survey))
-		return;
+	const bool has_disk_changed = has_disk_changed_during(survey);
+
 	for (const struct surveyed_job *job = survey->jobs; job < survey->jobs + survey->count;
 	     job++) {
 		struct watched_cache *cache = find_cache(watch, &job->cache);
 
 		if (cache == NULL)
+			continue;
+		cache->is_unchanged &= survey->is_complete;
+		if (!survey->is_complete || (has_disk_changed && !cache->is_unchanged))
 			continue;
 		FOR_EACH_RESOURCE (disk, i) {
 			struct disk_level level = survey->first_sample.levels[disk][i];
@@ -263,6 +276,15 @@ static void finish_cache_survey(struct disk_watch *watch, uint64_t now_us)
 		now_us + (now_us - watch->cache_survey_started_us) * CACHE_REST_FACTOR;
 }
 
+static void end_stuck_cache_survey(struct disk_watch *watch, uint64_t now_us)
+{
+	if (watch->cache_survey == NULL ||
+	    now_us < watch->cache_survey_started_us + SURVEY_LIMIT_US)
+		return;
+	kill(watch->cache_survey->pid, SIGKILL);
+	finish_cache_survey(watch, now_us);
+}
+
 /* A cache's first survey does not wait for the rest after another's. */
 static bool needs_survey(const struct disk_watch *watch, const struct owner_cache_name *name,
 			 uint64_t now_us)
@@ -271,7 +293,7 @@ static bool needs_survey(const struct disk_watch *watch, const struct owner_cach
 
 	if (cache == NULL)
 		return true;
-	return has_stale_baseline(watch, cache) &&
+	return !cache->is_unchanged && has_stale_baseline(watch, cache) &&
 	       (!cache->was_surveyed || now_us >= watch->next_cache_survey_us);
 }
 
@@ -285,11 +307,6 @@ static void start_cache_survey(struct children *c, uint64_t now_us)
 	struct disk_watch *watch = &c->disks;
 	const struct child *child = LIST_FIRST(&c->running);
 
-	if (watch->cache_survey != NULL &&
-	    now_us >= watch->cache_survey_started_us + SURVEY_LIMIT_US) {
-		kill(watch->cache_survey->pid, SIGKILL);
-		finish_cache_survey(watch, now_us);
-	}
 	while (child != NULL &&
 	       (child->cache.s[0] == '\0' || !is_cache_survey_due(c, &child->cache)))
 		child = LIST_NEXT(child, link);
@@ -304,9 +321,13 @@ static void start_cache_survey(struct children *c, uint64_t now_us)
 
 /* --- Measuring a cache before its job starts --- */
 
-static uint64_t delay_end_us(const struct disk_watch *watch, const struct delayed_spawn *spawn)
+static bool is_cache_in_use(const struct children *c, const struct owner_cache_name *name)
 {
-	return min_u64(spawn->until_us, watch->cache_survey_started_us + SPAWN_DELAY_MAX_US);
+	const struct child *child = LIST_FIRST(&c->running);
+
+	while (child != NULL && strcmp(child->cache.s, name->s) != 0)
+		child = LIST_NEXT(child, link);
+	return child != NULL;
 }
 
 /* Starts the survey if it is needed and no other is in progress. */
@@ -317,31 +338,40 @@ static bool awaits_survey(struct children *c, const struct delayed_spawn *spawn,
 
 	if (watch->cache_survey == NULL && needs_survey(watch, name, now_us)) {
 		children_read_disks(c);
-		use_cache(watch, name, now_us)->was_surveyed = true;
+		struct watched_cache *cache = use_cache(watch, name, now_us);
+
 		watch->cache_survey_started_us = now_us;
 		watch->cache_survey =
 			job_survey_start_cache(c, name, spawn->request->launch_order.len > 0);
+		cache->was_surveyed = true;
+		cache->is_unchanged = watch->cache_survey != NULL && !is_cache_in_use(c, name);
 	}
-	if (watch->cache_survey == NULL || now_us >= delay_end_us(watch, spawn))
+	if (watch->cache_survey == NULL)
 		return false;
 	return job_survey_lists_cache(watch->cache_survey, name) ||
 	       needs_survey(watch, name, now_us);
 }
 
+/* A job that started without the measurement could fill its cache, and no growth would prove it. */
 static void submit_delayed_spawns(struct children *c, uint64_t now_us)
 {
 	struct disk_watch *watch = &c->disks;
 	uint32_t kept = 0;
 
+	end_stuck_cache_survey(watch, now_us);
 	for (uint32_t i = 0; i < watch->delayed_count; i++) {
 		const struct delayed_spawn spawn = watch->delayed[i];
+		const bool is_unmeasured = awaits_survey(c, &spawn, now_us);
 
-		if (awaits_survey(c, &spawn, now_us)) {
+		if (is_unmeasured && now_us < spawn.until_us) {
 			watch->delayed[kept++] = spawn;
 			continue;
 		}
 		spawn.child->delay_us = now_us - min_u64(spawn.since_us, now_us);
-		spawn_pool_submit(c->spawn_pool, spawn.request, spawn.child, now_us);
+		if (is_unmeasured)
+			spawn_pool_refuse(c->spawn_pool, spawn.child, ERR_AUTH, SPAWN_REFUSAL);
+		else
+			spawn_pool_submit(c->spawn_pool, spawn.request, spawn.child, now_us);
 		free(spawn.request);
 	}
 	watch->delayed_count = kept;
@@ -407,7 +437,7 @@ uint64_t children_survey_due_us(const struct children *c)
 	uint64_t due_us = job_survey_due_us(c);
 
 	for (uint32_t i = 0; i < watch->delayed_count; i++)
-		due_us = min_u64(due_us, delay_end_us(watch, &watch->delayed[i]));
+		due_us = min_u64(due_us, watch->delayed[i].until_us);
 	return due_us;
 }
 

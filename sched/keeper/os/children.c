@@ -290,7 +290,7 @@ void children_spawn(struct children *c, const struct spawn_request *spawn, uint6
 	if (is_plain_step(spawn) && request.isolated_owner[0] == '\0')
 		add_unisolated_step(c, child, spawn->directory);
 	if (refusal != NULL) {
-		spawn_pool_refuse(c->spawn_pool, child, refusal);
+		spawn_pool_refuse(c->spawn_pool, child, ERR_DENIED, refusal);
 		return;
 	}
 	request.stdout_path = child->output.paths[STREAM_OUT];
@@ -422,8 +422,7 @@ static bool recycle_directory(struct children *c, const struct child *child,
 	snprintf(directory, sizeof(directory), "%.*s", (int)(strrchr(out, '/') - out), out);
 	const bool is_silent =
 		size[STREAM_OUT] + size[STREAM_ERR] == 0 && child->output.index.count == 0;
-	const bool pooled = is_silent && (had_files ? dir_pool_put_unused(directory)
-						    : dir_pool_put_without_files(directory));
+	const bool pooled = is_silent && dir_pool_put_unused(directory, had_files);
 
 	if (child->isolated && c->janitor.namespace_fd >= 0)
 		janitor_schedule(&c->janitor, !pooled && job_dirs_discard_workdir(directory),

@@ -149,6 +149,7 @@ struct watched_cache {
 	uint64_t used_us;   /* when it was last seen with a job */
 	struct cache_baseline baselines[JOB_DISK_COUNT][DISK_RESOURCE_COUNT];
 	bool was_surveyed; /* by a cache_survey, whatever came of it */
+	bool is_unchanged; /* no job has used it since its latest survey began */
 	bool has_holdings; /* the last survey has measured it */
 	struct job_holding holdings[JOB_DISK_COUNT][DISK_RESOURCE_COUNT];
 };
@@ -301,7 +302,7 @@ uint64_t children_survey_due_us(const struct children *c);
 void children_start_survey(struct children *c, uint64_t now_us);
 /* Call when its process is reaped, or has been killed. */
 void children_finish_survey(struct children *c, pid_t pid, uint64_t now_us);
-/* Returns true if the job's cache is to be measured first. The spawn is then submitted afterwards. */
+/* Returns true if the job's cache is to be measured first. The spawn is then submitted or refused later. */
 bool children_delay_spawn(struct children *c, struct child *child,
 			  const struct spawn_request *request, uint64_t now_us);
 /* The job has just started, and `is_new` if its owner's cache was created for it. */

@@ -180,16 +180,19 @@ static void *thread_main(void *argument)
 
 	pthread_mutex_lock(&s->lock);
 	while (!s->stopping) {
+		const bool was_idle = !s->has_jobs;
 		const struct comparison result = take_sample(s, has_rested);
 
 		if (result.has_news)
 			(void)eventfd_write(s->event_fd, 1);
 		steady_us = result.has_news ? INTERVAL_MIN_US
 					    : min_u64(2 * steady_us, STEADY_INTERVAL_US);
-		wait_us(s, max_u64(result.interval_us, steady_us));
-		has_rested = !s->has_jobs;
+		/* A sample follows the last job, or a deletion during the rest could hide what that wrote. */
+		has_rested = was_idle && !s->has_jobs;
 		if (has_rested)
 			rest(s);
+		else
+			wait_us(s, max_u64(result.interval_us, steady_us));
 	}
 	pthread_mutex_unlock(&s->lock);
 	return NULL;

@@ -216,13 +216,13 @@ void spawn_pool_submit(struct spawn_pool *pool, const struct spawn_request *spaw
 	dispatch_waiting(pool, now_us);
 }
 
-void spawn_pool_refuse(struct spawn_pool *pool, void *context, const char *reason)
+void spawn_pool_refuse(struct spawn_pool *pool, void *context, enum err err, const char *reason)
 {
 	struct spawn_task *task = must_malloc(sizeof(*task));
 
 	task->spawn = NULL;
 	task->context = context;
-	task->result = (struct launch_result){.err = ERR_DENIED, .errnum = EPERM};
+	task->result = (struct launch_result){.err = err, .errnum = EPERM};
 	snprintf(task->result.reason, sizeof(task->result.reason), "%s", reason);
 	STAILQ_INSERT_TAIL(&pool->failed, task, link);
 	pool->task_count++;

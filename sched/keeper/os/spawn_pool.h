@@ -20,8 +20,8 @@ void spawn_pool_close(struct spawn_pool *pool);
  * resulting pump; the rest of `spawn` is copied. */
 void spawn_pool_submit(struct spawn_pool *pool, const struct spawn_request *spawn, void *context,
 		       uint64_t now_us);
-/* Queue only a result, which says that the spawn was denied for `reason`. */
-void spawn_pool_refuse(struct spawn_pool *pool, void *context, const char *reason);
+/* Queue only a result, which says that the spawn has failed for `reason`. `err` is as in launch_result. */
+void spawn_pool_refuse(struct spawn_pool *pool, void *context, enum err err, const char *reason);
 /* Take the result of one finished spawn. False if none is ready. */
 bool spawn_pool_take_result(struct spawn_pool *pool, uint64_t now_us, struct launch_result *out,
 			    void **context);

@@ -66,7 +66,7 @@ static void what_a_child_did_not_touch_is_the_next_ones(void **state)
 
 	(void)state;
 	assert_int_equal(stat(at("job.0.1/out"), &before), 0);
-	assert_true(dir_pool_put_unused(at("job.0.1")));
+	assert_true(dir_pool_put_unused(at("job.0.1"), true));
 	assert_int_equal(access(at("job.0.1"), F_OK), -1);
 	assert_true(dir_pool_take(at("job.0.2"), 0));
 	assert_int_equal(stat(at("job.0.2/out"), &after), 0);
@@ -81,13 +81,13 @@ static void what_it_wrote_or_made_stays(void **state)
 	(void)state;
 	for (int i = 0; i < 2; i++) {
 		close(make_file(made[i]));
-		assert_false(dir_pool_put_unused(at("job.0.1")));
+		assert_false(dir_pool_put_unused(at("job.0.1"), true));
 		assert_int_equal(unlink(at(made[i])), 0);
 	}
 	int fd = open(at("job.0.1/err"), O_WRONLY);
 	assert_int_equal(write(fd, "x", 1), 1);
 	close(fd);
-	assert_false(dir_pool_put_unused(at("job.0.1")));
+	assert_false(dir_pool_put_unused(at("job.0.1"), true));
 	assert_int_equal(access(at("job.0.1/err"), F_OK), 0);
 }
 
@@ -95,9 +95,9 @@ static void while_somebody_has_its_output_open_it_stays(void **state)
 {
 	(void)state;
 	int fd = open(at("job.0.1/out"), O_WRONLY | O_APPEND); /* left in the background */
-	assert_false(dir_pool_put_unused(at("job.0.1")));
+	assert_false(dir_pool_put_unused(at("job.0.1"), true));
 	close(fd);
-	assert_true(dir_pool_put_unused(at("job.0.1")));
+	assert_true(dir_pool_put_unused(at("job.0.1"), true));
 	assert_true(dir_pool_take(at("job.0.1"), 0));
 }
 
@@ -106,7 +106,7 @@ static void what_an_earlier_keeper_put_by_is_used_too(void **state)
 	(void)state;
 	assert_int_equal(mkdir(at(".stock.64.old"), 0700), 0);
 	close(make_file(".stock.64.old/out"));
-	assert_true(dir_pool_put_unused(at("job.0.1")));
+	assert_true(dir_pool_put_unused(at("job.0.1"), true));
 	assert_true(dir_pool_take(at("job.0.2"), 0));
 	assert_int_equal(access(at("job.0.2/work"), F_OK), 0);
 	assert_true(dir_pool_take(at("job.0.3"), 0));
@@ -116,15 +116,15 @@ static void what_an_earlier_keeper_put_by_is_used_too(void **state)
 static void a_name_that_is_no_attempts_stays(void **state)
 {
 	(void)state;
-	assert_false(dir_pool_put_unused(at("epoch")));
-	assert_false(dir_pool_put_unused("epoch"));
+	assert_false(dir_pool_put_unused(at("epoch"), true));
+	assert_false(dir_pool_put_unused("epoch", true));
 }
 
 static void guard_is_kept_for_its_owner(void **state)
 {
 	(void)state;
 	assert_int_equal(chmod(at("job.0.1"), 01710), 0);
-	assert_true(dir_pool_put_unused(at("job.0.1")));
+	assert_true(dir_pool_put_unused(at("job.0.1"), true));
 	assert_false(dir_pool_take(at("job.0.2"), getegid() + 1));
 	assert_true(dir_pool_take(at("job.0.2"), getegid()));
 }

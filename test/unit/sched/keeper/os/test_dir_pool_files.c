@@ -28,10 +28,10 @@ static void short_job_drops_empty_output_files(void **state)
 
 	assert_int_equal(write(fd, "x", 1), 1);
 	close(fd);
-	assert_false(dir_pool_put_without_files(attempt));
+	assert_false(dir_pool_put_unused(attempt, false));
 	assert_int_equal(truncate("job.0.1/out", 0), 0);
 
-	assert_true(dir_pool_put_without_files(attempt));
+	assert_true(dir_pool_put_unused(attempt, false));
 	assert_true(dir_pool_take(attempt, 0));
 	assert_int_equal(access("job.0.1/out", F_OK), -1);
 	assert_int_equal(rmdir("job.0.1/work"), 0);
