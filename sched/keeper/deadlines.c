@@ -100,7 +100,8 @@ void keeper_postpone_start(struct keeper *k, uint64_t token, uint64_t delay_us)
 	if (slot->run_deadline_us == UINT64_MAX)
 		return;
 	slot->run_deadline_us += delay_us;
-	slot->deadline_moved = slot->reads_deadline;
+	if (slot->reads_deadline)
+		slot->deadline_moved = k->any_deadline_moved = true;
 }
 
 bool keeper_take_moved_deadline(struct keeper *k, struct moved_deadline *out)

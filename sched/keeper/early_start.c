@@ -31,10 +31,7 @@ static void complete_early_start(struct keeper *k, struct slot *slot, const stru
 				 struct outbox *outbox)
 {
 	slot->upload = UPLOAD_WHOLE;
-	if (slot->run_deadline_us != UINT64_MAX)
-		slot->run_deadline_us += event->now_us - slot->started_us;
-	slot->started_us = event->now_us;
-	slot->result.started_wall_us = event->wall_us;
+	keeper_postpone_start(k, (uint64_t)(slot - k->slots), event->now_us - slot->started_us);
 	slot_watch_deadline(k, slot);
 	keeper_send_pid(k, KEEPER_SPAWNED, slot, outbox);
 }

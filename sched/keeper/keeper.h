@@ -62,8 +62,8 @@ void keeper_step(struct keeper *k, const struct event *event, struct outbox *out
 /* When the keeper next needs EVENT_WAKE, or UINT64_MAX. */
 uint64_t keeper_deadline_us(const struct keeper *k);
 
-/* The driver has held a spawn back for this long, which does not count as the attempt's time. Call it before
- * the step with the spawn's EVENT_SPAWNED. */
+/* The attempt's command has been held back for this long, which does not count as its time. The driver calls
+ * it before the step with the spawn's EVENT_SPAWNED. */
 void keeper_postpone_start(struct keeper *k, uint64_t token, uint64_t delay_us);
 
 /* The attempt's command has ended by itself, but its supervisor is still saving or cleaning up. Tells
