@@ -80,7 +80,10 @@ void rpc_handle_session_open(struct director *d, const struct rpc_request *reque
 		reply_refuse(d, reply, EXIT_DENIED,
 			     "the job only packs files, and cannot be entered");
 	} else if (job_state_is_assigned(entry->state) && entry->resolves_image) {
-		reply_refuse_as(d, reply, EXIT_ERROR, RPC_ERROR_NOT_READY, SESSION_AWAITS_IMAGE);
+		reply_refuse_as(d, reply, EXIT_ERROR, RPC_ERROR_NOT_READY,
+				exec_options_await_here_check(&job.spec.exec_options)
+					? SESSION_AWAITS_HERE_CHECK
+					: SESSION_AWAITS_IMAGE);
 	} else if (!job_state_is_assigned(entry->state) ||
 		   !attempt_equal(job_entry_attempt(entry), args.attempt)) {
 		reply_refuse_as(d, reply, EXIT_ERROR, RPC_ERROR_CONFLICT,

@@ -15,8 +15,9 @@
 #define SESSION_TIMEOUT_MIN_MS 1000u
 #define SESSION_TIMEOUT_MAX_MS (7u * 24u * 3600u * 1000u)
 
-/* A refusal of RPC_SESSION_OPEN, after which the client tries again. */
-#define SESSION_AWAITS_IMAGE "the job is still looking up its image"
+/* Refusals of RPC_SESSION_OPEN, after which the client tries again. */
+#define SESSION_AWAITS_IMAGE      "the job is still looking up its image"
+#define SESSION_AWAITS_HERE_CHECK "the job has not started: its workers are still checking --here"
 
 /* RPC_SESSION_OPEN, to the director. Repeating it is harmless, because a helper does nothing until
  * its client asks. */

@@ -28,6 +28,7 @@
 #include "sched/proto/messages/hook_order.h"
 
 #define SUSPECT_UPLOADS_MAX 8u
+#define TASK_REASON_MAX     110u /* what a multi-node job keeps of its task's reason */
 #define HERE_REFUSAL_US     (UINT64_C(5) * 60 * 1000000)
 #define HERE_CHECK_US       (HERE_REFUSAL_US / 5)
 
@@ -236,12 +237,16 @@ static void back_off(const struct director *d, struct job *job, const char *reas
 		job->due_us = d->wall_us + job_start_delay_us(job);
 }
 
+static const struct job_flow *flow_of(struct job_entry *entry, const struct job *job)
+{
+	return job_spec_is_gang(&job->spec) ? job_entry_root(entry)->flow : entry->flow;
+}
+
 /* Returns whether another worker may yet run the job. What was learnt before the job's submission never
  * ends it, because its user may have repaired that. */
 static bool note_not_here(struct director *d, struct job_entry *entry, const struct job *job)
 {
-	const struct job_flow *flow =
-		job_spec_is_gang(&job->spec) ? job_entry_root(entry)->flow : entry->flow;
+	const struct job_flow *flow = flow_of(entry, job);
 	const struct job_entry *array =
 		job_is_element(job) ? job_index_find(&d->jobs, job->array_id) : NULL;
 	struct here_site *site = flow->job_class->site;
@@ -279,16 +284,57 @@ static void fail_unstarted(struct director *d, struct job *job, const char *reas
 	job_fail(job, reason, txn_stamp(d));
 }
 
+/* Writes their names, or their number if the names would take more than `room` bytes. */
+static void list_refusers(const struct director *d, const struct here_site *site, size_t room,
+			  char out[JOB_REASON_MAX])
+{
+	char name[NAME_MAX_LEN + 1];
+
+	out[0] = '\0';
+	for (uint32_t i = 0; i < site->count && strlen(out) <= room; i++) {
+		const struct worker_entry *worker =
+			worker_table_find(&d->workers, site->refusals[i].worker);
+
+		text_append(out, JOB_REASON_MAX, "%s%s", i > 0 ? ", " : "",
+			    worker ? worker_entry_name(worker, name) : "a removed worker");
+	}
+	if (strlen(out) > room)
+		snprintf(out, JOB_REASON_MAX, "%u workers", site->count);
+}
+
+/* There is room for only one worker's cause. */
+static void describe_not_here(const struct director *d, struct job_entry *entry,
+			      const struct job *job, bool has_alternative, const char *cause,
+			      char reason[JOB_REASON_MAX])
+{
+	static const char refused[] = " refused --here";
+	const struct here_site *site = flow_of(entry, job)->job_class->site;
+	char detail[JOB_REASON_MAX], name[NAME_MAX_LEN + 1] = "";
+
+	snprintf(detail, sizeof(detail), ": on %.20s, %.76s",
+		 entry->worker ? worker_entry_name(entry->worker, name) : name, cause);
+	if (has_alternative) {
+		snprintf(reason, JOB_REASON_MAX, "it tries another worker");
+	} else if (site && site->count > 1) {
+		const size_t taken = strlen(refused) + strlen(detail);
+
+		list_refusers(d, site, TASK_REASON_MAX - MIN(taken, TASK_REASON_MAX), reason);
+		text_append(reason, JOB_REASON_MAX, "%s", refused);
+	} else {
+		snprintf(reason, JOB_REASON_MAX, "%s for --here",
+			 job_spec_is_gang(&job->spec) ? "too few workers" : "no worker");
+	}
+	text_append(reason, JOB_REASON_MAX, "%s", detail);
+}
+
 /* It counts against neither the job nor the worker. */
 static void handle_not_here(struct director *d, struct job_entry *entry, struct job *job,
 			    const struct attempt_report *report)
 {
 	const bool has_alternative = note_not_here(d, entry, job);
-	char reason[JOB_REASON_MAX], name[NAME_MAX_LEN + 1] = "";
+	char reason[JOB_REASON_MAX];
 
-	snprintf(reason, sizeof(reason), "%s: on %.20s, %.76s",
-		 has_alternative ? "it tries another worker" : "no worker for --here",
-		 entry->worker ? worker_entry_name(entry->worker, name) : name, report->reason);
+	describe_not_here(d, entry, job, has_alternative, report->reason, reason);
 	job->was_given_back = has_alternative || job->state != JOB_EXECUTING;
 	if (job->state == JOB_CANCELLING || job->state == JOB_ABORTING)
 		job_mark_lost(job, JOB_LOSS_ATTEMPT, reason, txn_stamp(d),

@@ -84,7 +84,11 @@ static void a_job_fails_once_all_have_refused_it_however_long_ago(void **state)
 	advance(w, RETRY_US);
 	end_job(w, worker_index("w2"), w->worker[1].held[0].attempt.job, 0);
 	refuse(w, job, "w2");
-	assert_int_equal(look(w, job).state, JOB_FAILED);
+	const struct job_status status = look(w, job);
+
+	assert_int_equal(status.state, JOB_FAILED);
+	assert_true(strstr(status.reason, "w1, w2 refused --here: on w2") ||
+		    strstr(status.reason, "w2, w1 refused --here: on w2"));
 }
 
 int main(void)
