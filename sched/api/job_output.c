@@ -1,6 +1,7 @@
 /* The reader of a job's output. */
 #include "sched/api/job_output.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "core/base/bytes_ops.h"
@@ -303,6 +304,22 @@ static bool may_be_unstarted_task(const struct job_output *r)
 	       r->attempts.selection->follow && result.out_size + result.err_size == 0;
 }
 
+/* A worker cannot tell an attempt that it has refused from an expired one, but the job's reason does. */
+static void give_up_unknown_attempt(struct job_output *r, struct bytes reason)
+{
+	const struct job_status *status = r->attempts.status;
+	const bool is_last = r->attempts.at.attempt == status->attempt &&
+			     (status->is_gang || r->attempts.at.step == status->step);
+	char text[2 * JOB_REASON_MAX];
+
+	if (is_last && job_status_lacks_output(status)) {
+		snprintf(text, sizeof(text), "its worker has none, and the job has failed: %s",
+			 status->reason);
+		reason = bytes_str(text);
+	}
+	give_up(r, reason, false);
+}
+
 /* The worker does not know an attempt whose assignment is on its way, that it has refused, or that has
  * ended and was evicted since the status was current. */
 static void handle_unknown_attempt(struct job_output *r, struct bytes reason)
@@ -316,7 +333,7 @@ static void handle_unknown_attempt(struct job_output *r, struct bytes reason)
 	else if (!has_begun && (was_replaced || may_be_unstarted_task(r)))
 		move_to(r, OUTPUT_DRAINED);
 	else
-		give_up(r, reason, false);
+		give_up_unknown_attempt(r, reason);
 }
 
 /* Returns true if the read will be repeated. */
@@ -407,7 +424,9 @@ static enum job_output_action next_probe(struct job_output *r, uint64_t now_us,
 		start_search(r);
 		return OUTPUT_PAUSE;
 	}
-	give_up(r, BYTES("no connected worker has it; it may have expired"),
+	give_up(r,
+		BYTES("no connected worker has it: the attempt never started, or its output has "
+		      "expired"),
 		r->search.is_incomplete);
 	move_to(r, OUTPUT_BETWEEN_ATTEMPTS);
 	return OUTPUT_ATTEMPT_ENDED;

@@ -492,7 +492,9 @@ static void serve_reader(struct output_server *server, struct output_reader *rea
 			reader->reply.request.results
 				? "it does not have them; they may have been fetched or deleted, "
 				  "or have expired"
-				: "this worker has no output for that attempt; it may have expired",
+				: "this worker has no output for that attempt: it never started "
+				  "here, "
+				  "or its output has expired",
 			outbox);
 		return;
 	}
