@@ -16,28 +16,37 @@
 
 static_assert(SCHEMA_STANDARD_INPUT == SCHEMA_LATEST, "the query tells only this level");
 
-/* Replaces the client's error only if it returns true. */
-static bool explain(struct client *c, const struct job_spec *spec, int timeout_ms)
+static int query_level(struct client *c, int timeout_ms)
 {
 	const struct submission_query query = {.checks_input = true};
-	const uint32_t level = job_spec_schema_version(spec);
-	char error[sizeof(c->error)];
-
-	if (level == 0)
-		return false;
-	memcpy(error, c->error, sizeof(error));
 	const int code = client_try(c, RPC_SUBMISSION, id_none,
 				    ARGUMENTS(submission_query_encode, &query), timeout_ms, NULL);
 
-	if (code != EXIT_USAGE) {
-		memcpy(c->error, error, sizeof(error));
+	if (code == EXIT_USAGE)
+		snprintf(c->error, sizeof(c->error),
+			 "upgrade the cluster first: this job needs every node to run %s or later; "
+			 "`witan members -o wide` has their versions",
+			 schema_version_release(SCHEMA_LATEST));
+	return code;
+}
+
+int level_check_require_latest(struct client *c)
+{
+	return query_level(c, RESPONSE_TIMEOUT_MS);
+}
+
+/* Replaces the client's error only if it returns true. */
+static bool explain(struct client *c, const struct job_spec *spec, int timeout_ms)
+{
+	char error[sizeof(c->error)];
+
+	if (job_spec_schema_version(spec) == 0)
 		return false;
-	}
-	snprintf(c->error, sizeof(c->error),
-		 "upgrade the cluster first: this job needs every node to run %s or later; "
-		 "`witan members -o wide` has their versions",
-		 schema_version_release(level));
-	return true;
+	memcpy(error, c->error, sizeof(error));
+	if (query_level(c, timeout_ms) == EXIT_USAGE)
+		return true;
+	memcpy(c->error, error, sizeof(error));
+	return false;
 }
 
 bool level_check_rules_out_job(struct client *c, struct bytes request)

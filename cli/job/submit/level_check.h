@@ -6,6 +6,9 @@
 
 #include "cli/client/local.h"
 
+/* For a job that the previous release would accept, but run differently. Returns EXIT_USAGE, with the
+ * client's error set, if the cluster's level is too low. */
+int level_check_require_latest(struct client *c);
 /* Call after an encoded submit_request has failed with `code`. If the cluster's level is too low for
  * its job, this replaces the client's error. */
 void level_check_explain_job(struct client *c, int code, struct bytes request);

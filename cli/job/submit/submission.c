@@ -129,9 +129,15 @@ static int resend_if_level_is_low(struct submission *submission, struct client *
 
 /* UPGRADE_FROM(0.6.0): replace this with send_request(), and delete resend_if_level_is_low().
  * Below the level, 0.6.0 refuses a job with input as invalid, and this release asks to try again. So only
- * a refused job costs a request for the level. A service always does, because 0.6.0 ignores its input. */
+ * a refused job costs a request for the level. A service always does, because 0.6.0 ignores its input.
+ * So does a job with --to, because its workers create no parents. */
 static int try_once(struct submission *submission, struct client *c, struct bytes *body)
 {
+	const int level_code =
+		submission->creates_parents ? level_check_require_latest(c) : EXIT_OK;
+
+	if (level_code != EXIT_OK)
+		return level_code;
 	if (submission->method == RPC_SERVICE_SUBMIT) {
 		const int code =
 			standard_input_check_level(c, client_try, true, &submission->input);
