@@ -2,12 +2,15 @@
 #include "cli/client/prefetch.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 
+#include "cli/base/clock.h"
 #include "core/base/bytes_ops.h"
 #include "core/base/grow.h"
 #include "core/base/must.h"
 
-#define SILENCE_MAX_MS 5000
+#define SILENCE_MAX_MS     5000
+#define STRAGGLER_GRACE_MS 500
 /* No more requests are sent once the client holds this much. */
 #define HELD_BYTES_MAX (64u << 20)
 /* The local node drops a connection with more than CHANNEL_QUEUE_MAX unread. The rest of that is for
@@ -101,21 +104,36 @@ static void handle_response(struct prefetch *prefetch, struct queued_request *qu
 		request.handle(prefetch, request.context, response);
 }
 
-void prefetch_run(struct prefetch *prefetch)
+/* After a response, it waits for the next for `grace_ms`, and for as long as it has taken so far. */
+static void run_with_grace(struct prefetch *prefetch, int grace_ms)
 {
+	const int64_t start_ms = monotonic_ms();
+	int silence_ms = SILENCE_MAX_MS;
 	struct client *c = prefetch->c;
 	struct rpc_response response;
 	uint64_t request_id;
 
 	send_requests(prefetch);
 	while (prefetch->in_flight > 0 && !client_is_interrupted(c) &&
-	       client_receive(c, SILENCE_MAX_MS, &request_id, &response)) {
+	       client_receive(c, silence_ms, &request_id, &response)) {
 		struct queued_request *queued = find_request(prefetch, request_id);
 
-		if (queued)
-			handle_response(prefetch, queued, &response);
+		if (!queued)
+			continue;
+		handle_response(prefetch, queued, &response);
 		send_requests(prefetch);
+		silence_ms = (int)MIN(grace_ms + monotonic_ms() - start_ms, SILENCE_MAX_MS);
 	}
+}
+
+void prefetch_run(struct prefetch *prefetch)
+{
+	run_with_grace(prefetch, SILENCE_MAX_MS);
+}
+
+void prefetch_run_without_stragglers(struct prefetch *prefetch)
+{
+	run_with_grace(prefetch, STRAGGLER_GRACE_MS);
 }
 
 void prefetch_close(struct prefetch *prefetch)

@@ -30,6 +30,9 @@ struct prefetch *prefetch_open(struct client *c);
 void prefetch_add(struct prefetch *prefetch, struct prefetch_request request);
 /* Sends the requests, and waits while responses keep arriving. Discards those to other requests. */
 void prefetch_run(struct prefetch *prefetch);
+/* The same for responses that a user is waiting to see. It leaves out those that are much slower than the
+ * others, such as a frozen worker's. */
+void prefetch_run_without_stragglers(struct prefetch *prefetch);
 /* Forgets the responses that the command has not asked for, before they are out of date. */
 void prefetch_close(struct prefetch *prefetch);
 

@@ -317,7 +317,7 @@ static void prefetch_steps(struct follower *f)
 		return;
 	f->prefetch = prefetch_open(f->client);
 	output_prefetch_start(&output, f->prefetch, f->options, &f->status);
-	prefetch_run(f->prefetch);
+	prefetch_run_without_stragglers(f->prefetch);
 	output_prefetch_fini(&output);
 }
 
