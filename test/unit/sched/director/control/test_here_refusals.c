@@ -87,8 +87,8 @@ static void a_job_fails_once_all_have_refused_it_however_long_ago(void **state)
 	const struct job_status status = look(w, job);
 
 	assert_int_equal(status.state, JOB_FAILED);
-	assert_true(strstr(status.reason, "w1, w2 refused --here: on w2") ||
-		    strstr(status.reason, "w2, w1 refused --here: on w2"));
+	/* These workers have only ids, which are too long to list. */
+	assert_non_null(strstr(status.reason, "2 workers refused --here: on "));
 }
 
 int main(void)
