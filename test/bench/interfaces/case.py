@@ -36,6 +36,7 @@ class Case:
     syncs_grow: bool = False  # by design, as each job that runs has its own
     fetches_files: bool = False  # up to 64 are synced one by one, and more together
     polls: bool = False  # it asks until something has happened, so its round trips depend on time
+    opens_sessions: bool = False  # each is audited by itself, and how many share a sync depends on time
 
 
 @dataclass(frozen=True)

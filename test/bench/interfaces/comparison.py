@@ -56,11 +56,14 @@ class Comparison:
             return small + NOISE[metric] + (SEPARATE_SYNCS_MAX if self.case.fetches_files else 0)
         return 1.2 * small * self.growth_of_work() + NOISE[metric]
 
+    def depends_on_time(self, metric: str) -> bool:
+        return (metric == "round_trips" and self.case.polls) or (metric == "syncs" and self.case.opens_sessions)
+
     def gaps(self) -> Iterator[Gap]:
         for metric in NOISE:
             gap = Gap(self.case.line, metric, getattr(self.small, metric), getattr(self.large, metric),
                       self.allowed(metric))
-            if gap.excess > 1 and not (metric == "round_trips" and self.case.polls):
+            if gap.excess > 1 and not self.depends_on_time(metric):
                 yield gap
 
 

@@ -26,7 +26,7 @@ CASES = [
     Case("scancel $queued_numbers", leaves_state="cancelled"),
     Case("scancel ${queued_array_number}_[1-$size]"),
     Case("scancel -n $name", given="$queued_jobs", leaves_state="cancelled"),
-    Case("scancel -b -s CONT $running_batch_numbers"),
+    Case("scancel -b -s CONT $running_batch_numbers", opens_sessions=True),
     Case("sinfo", given="$group", shows="^$name .* w"),
     Case("sinfo -N", given="$group", shows="^w1 .* $name "),
     Case("sinfo -p all", shows="all"),
