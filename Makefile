@@ -411,6 +411,7 @@ bench-jobs:
 	test/bench/parallel build/release/witan || [ $$? = 77 ]
 	test/bench/nomad build/release/witan || [ $$? = 77 ]
 	test/bench/slurm build/release/witan || [ $$? = 77 ]
+	test/bench/slurm-listings build/release/witan || [ $$? = 77 ]
 	test/bench/executor build/release/witan || [ $$? = 77 ]
 	test/bench/python-costs build/release/witan || [ $$? = 77 ]
 $(B)/bench-submits: $(B)/test/bench/submits.o $(B)/test/bench/agent.o

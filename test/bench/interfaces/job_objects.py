@@ -145,7 +145,8 @@ class JobObjects(BasicObjects):
 
     @sized
     def job_with_attempts(self) -> str:
-        return self.ended(command=["false"], retries=min(self.size // 10, 30), backoff_ms=1)[0]
+        """The delay doubles with each retry, so that 14 of them take 16 s."""
+        return self.ended(command=["false"], retries=min(self.size // 10, 14), backoff_ms=1)[0]
 
     @cached_property
     def job_before_steps(self) -> str:

@@ -230,4 +230,5 @@ class NodeObjects(JobObjects):
         cluster.run(self.bed.lab.binary, "store", "export", self.home / "backup", "--from=embedded",
                     f"--config={self.stopped_scheduler}")
         shutil.rmtree(self.home / "data/store")
+        (self.home / "data/node/generation").unlink(missing_ok=True)
         return self.home / "backup"
