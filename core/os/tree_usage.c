@@ -93,7 +93,7 @@ static void classify_extents(int fd, uint32_t uncertain, struct tree_usage *file
 }
 
 /* The file may have grown since `bytes` was read. */
-static void add_file(int fd, uint32_t uncertain, uint64_t bytes, uint64_t names,
+static void add_file(int fd, uint32_t uncertain, uint64_t bytes, uint64_t names, bool is_old,
 		     struct tree_usage *usage)
 {
 	struct tree_usage file = {0};
@@ -101,18 +101,23 @@ static void add_file(int fd, uint32_t uncertain, uint64_t bytes, uint64_t names,
 	if (fd >= 0 && uncertain != 0)
 		classify_extents(fd, uncertain, &file);
 	const uint64_t shared_bytes = min_u64(file.shared_bytes, bytes);
+	const uint64_t uncertain_bytes = min_u64(file.uncertain_bytes, bytes - shared_bytes);
 
 	usage->bytes += bytes / names;
 	usage->inodes += names == 1;
 	usage->shared_bytes += shared_bytes / names;
-	usage->uncertain_bytes += min_u64(file.uncertain_bytes, bytes - shared_bytes) / names;
+	usage->uncertain_bytes += uncertain_bytes / names;
+	if (is_old) {
+		usage->old_bytes += (bytes - shared_bytes - uncertain_bytes) / names;
+		usage->old_inodes += names == 1;
+	}
 }
 
 void tree_usage_add_file(int fd, uint64_t bytes, struct tree_usage *usage)
 {
 	struct statfs fs;
 
-	add_file(fd, fstatfs(fd, &fs) == 0 ? uncertain_flags(&fs) : 0, bytes, 1, usage);
+	add_file(fd, fstatfs(fd, &fs) == 0 ? uncertain_flags(&fs) : 0, bytes, 1, false, usage);
 }
 
 static void add_entry(const FTSENT *file, uint32_t uncertain, struct tree_usage *usage)
@@ -121,9 +126,12 @@ static void add_entry(const FTSENT *file, uint32_t uncertain, struct tree_usage 
 	const uint64_t names = S_ISDIR(st->st_mode) || st->st_nlink == 0 ? 1 : st->st_nlink;
 	const bool has_extents = uncertain != 0 && S_ISREG(st->st_mode) && st->st_blocks > 0;
 	const int flags = O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_NOCTTY | O_CLOEXEC;
+	const uint64_t changed_us =
+		(uint64_t)st->st_ctim.tv_sec * 1000000 + (uint64_t)st->st_ctim.tv_nsec / 1000;
 	AUTO_FD fd = has_extents ? open(file->fts_accpath, flags) : -1;
 
-	add_file(fd, uncertain, (uint64_t)st->st_blocks * BLOCK_BYTES, names, usage);
+	add_file(fd, uncertain, (uint64_t)st->st_blocks * BLOCK_BYTES, names,
+		 changed_us < usage->old_before_us, usage);
 }
 
 static void add_tree(const char *name, struct tree_usage *usage)

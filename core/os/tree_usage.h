@@ -8,6 +8,9 @@ struct tree_usage {
 	/* The parts of `bytes` that may take no room, as far as XFS and btrfs tell. */
 	uint64_t shared_bytes;    /* with other files */
 	uint64_t uncertain_bytes; /* what compression may have saved, or may yet save */
+	/* The caller may set this time of the wall clock. Files that have not changed since are old. */
+	uint64_t old_before_us;
+	uint64_t old_bytes, old_inodes; /* without the bytes that may take no room */
 };
 
 /* Add a file, or a directory and its contents. Follows no symbolic link, and skips what it cannot

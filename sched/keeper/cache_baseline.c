@@ -38,7 +38,7 @@ bool cache_baseline_is_stale(const struct cache_baseline *baseline, struct disk_
 
 struct job_holding cache_baseline_holding(const struct cache_baseline *baseline,
 					  const struct disk_pressure *pressure,
-					  struct job_size size)
+					  struct job_size size, uint64_t old)
 {
 	struct job_size start = baseline->size;
 
@@ -47,6 +47,6 @@ struct job_holding cache_baseline_holding(const struct cache_baseline *baseline,
 			lost_until(baseline, pressure->baseline_free, pressure->baseline_consumed);
 	else
 		start.exclusive = size.exclusive;
-	start.exclusive = min_u64(start.exclusive, size.exclusive);
+	start.exclusive = min_u64(max_u64(start.exclusive, old), size.exclusive);
 	return (struct job_holding){.baseline = start, .checked_size = baseline->size};
 }

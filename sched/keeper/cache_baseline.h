@@ -2,7 +2,10 @@
  * measurement. A cache may have a million files, so it is not measured with every job.
  *
  * The cache can have gained at most what the disk has lost in between. Only growth beyond that can
- * stop a job, but all of it keeps the loss from being put down to other programs. */
+ * stop a job, but all of it keeps the loss from being put down to other programs.
+ *
+ * A deletion can hide such a loss. So files that are older than the cache's running jobs never count
+ * as growth either. */
 #pragma once
 
 #include "sched/keeper/disk_pressure.h"
@@ -22,7 +25,8 @@ struct cache_baseline cache_baseline_of(struct job_size size, struct disk_level 
 void cache_baseline_end_period(struct cache_baseline *baseline, uint64_t consumed);
 /* Whether it is unknown, or the disk has changed by enough to hide a cache that fills the rest. */
 bool cache_baseline_is_stale(const struct cache_baseline *baseline, struct disk_level level);
-/* The holding with which to start judging a cache that now has `size`. */
+/* The holding with which to start judging a cache that now has `size`, of which `old` is in such
+ * files. */
 struct job_holding cache_baseline_holding(const struct cache_baseline *baseline,
 					  const struct disk_pressure *pressure,
-					  struct job_size size);
+					  struct job_size size, uint64_t old);

@@ -550,15 +550,18 @@ static struct measured_job describe_cache(struct children *c, const struct surve
 					  enum job_disk disk, enum disk_resource resource)
 {
 	struct watched_cache *cache = find_cache(&c->disks, &surveyed->cache);
+	const struct tree_usage *usage = &surveyed->cache_usage[disk];
+	const uint64_t old = resource == RESOURCE_BYTES ? usage->old_bytes : usage->old_inodes;
 	struct measured_job row = {.holding = &cache->holdings[disk][resource],
-				   .size = size_of(&surveyed->cache_usage[disk], resource),
+				   .size = size_of(usage, resource),
 				   .is_leaving = true,
 				   .runs_once = true};
 	const struct child *child;
 
 	if (!cache->has_holdings)
-		*row.holding = cache_baseline_holding(&cache->baselines[disk][resource],
-						      &c->disks.pressure[disk][resource], row.size);
+		*row.holding =
+			cache_baseline_holding(&cache->baselines[disk][resource],
+					       &c->disks.pressure[disk][resource], row.size, old);
 	LIST_FOREACH (child, &c->running, link) {
 		if (!uses_cache(c, child, &surveyed->cache))
 			continue;

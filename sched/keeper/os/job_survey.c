@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "core/base/minmax.h"
 #include "core/os/fd.h"
 #include "core/os/process.h"
 #include "sched/keeper/os/children_internal.h"
@@ -36,6 +37,7 @@ static bool ask_launcher(const struct children *c, int fd, const struct child *c
 					   .attempt = child->attempt,
 					   .supervisor = child->tree.supervisor,
 					   .uid = child->uid,
+					   .started_wall_us = usage->old_before_us,
 					   .cache = cache};
 	struct launcher_reply reply;
 
@@ -45,6 +47,8 @@ static bool ask_launcher(const struct children *c, int fd, const struct child *c
 	usage->inodes += reply.used.inodes;
 	usage->shared_bytes += reply.used.shared_bytes;
 	usage->uncertain_bytes += reply.used.uncertain_bytes;
+	usage->old_bytes += reply.used.old_bytes;
+	usage->old_inodes += reply.used.old_inodes;
 	return reply.type == LAUNCHER_READY;
 }
 
@@ -189,6 +193,22 @@ static struct job_survey *fork_survey(const struct children *c, struct job_surve
 	return NULL;
 }
 
+/* Files that are older than all of the cache's running jobs are not their work. */
+static void add_cache(const struct children *c, const struct owner_cache_name *cache,
+		      struct surveyed_job *job)
+{
+	const struct child *child;
+	uint64_t first_start_us = UINT64_MAX;
+
+	LIST_FOREACH (child, &c->running, link) {
+		if (strcmp(child->cache.s, cache->s) == 0)
+			first_start_us = min_u64(first_start_us, child->spawned_wall_us);
+	}
+	job->cache = *cache;
+	for (uint32_t disk = 0; disk < JOB_DISK_COUNT; disk++)
+		job->cache_usage[disk].old_before_us = first_start_us;
+}
+
 struct job_survey *job_survey_start(const struct children *c, bool measures_jobs,
 				    cache_filter *wants_cache)
 {
@@ -206,7 +226,7 @@ struct job_survey *job_survey_start(const struct children *c, bool measures_jobs
 	LIST_FOREACH (child, &c->running, link) {
 		if (child->cache.s[0] != '\0' && !job_survey_lists_cache(survey, &child->cache) &&
 		    wants_cache(c, &child->cache))
-			survey->jobs[survey->count].cache = child->cache;
+			add_cache(c, &child->cache, &survey->jobs[survey->count]);
 		survey->jobs[survey->count++].leader = child->tree.leader;
 	}
 	return fork_survey(c, survey, measure_running);

@@ -238,7 +238,7 @@ static struct launcher_reply measure_job(struct supervisor *s,
 					 const struct launcher_request *request)
 {
 	struct launcher_reply reply = {.type = LAUNCHER_READY};
-	struct tree_usage usage = {0};
+	struct tree_usage usage = {.old_before_us = request->started_wall_us};
 
 	if (!job_starter_prepare(&s->starter, &reply))
 		return reply;
@@ -256,6 +256,8 @@ static struct launcher_reply measure_job(struct supervisor *s,
 	reply.used.inodes = usage.inodes;
 	reply.used.shared_bytes = usage.shared_bytes;
 	reply.used.uncertain_bytes = usage.uncertain_bytes;
+	reply.used.old_bytes = usage.old_bytes;
+	reply.used.old_inodes = usage.old_inodes;
 	return reply;
 }
 

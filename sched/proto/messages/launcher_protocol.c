@@ -55,7 +55,8 @@ CODEC(launcher_reply,
 		    FIELD_IGNORED(0), FIELD_IGNORED(0)),
       FIELDS_IF_SET(FIELD_U64(used.shared_bytes), FIELD_U64(used.uncertain_bytes)),
       FIELDS_IF_SET(FIELD_BOOL(scan.walks), FIELD_U64(scan.file_bytes), FIELD_U64(scan.page_bytes)),
-      FIELDS_IF_SET(FIELD_BOOL(is_not_here)));
+      FIELDS_IF_SET(FIELD_BOOL(is_not_here)),
+      FIELDS_IF_SET(FIELD_U64(used.old_bytes), FIELD_U64(used.old_inodes)));
 
 struct launcher_trust_text launcher_trust_text(const struct launcher_trust *trust)
 {

@@ -108,7 +108,7 @@ struct launcher_request {
 	int32_t supervisor;
 	uint32_t uid;
 	struct memory_figures scan; /* SCAN_MEMORY */
-	uint64_t started_wall_us;   /* SCAN_MEMORY */
+	uint64_t started_wall_us;   /* SCAN_MEMORY; MEASURE: files from before it are old */
 
 	struct owner_cache_name cache; /* MEASURE: this cache of `uid`, in place of the job */
 };
@@ -132,7 +132,7 @@ struct launcher_reply {
 	/* READY: launcher_dir. EXITED: where the job's private workdir stays, or "". */
 	char directory[UNPACKED_PATH_MAX];
 	struct {
-		uint64_t bytes, inodes, shared_bytes, uncertain_bytes;
+		uint64_t bytes, inodes, shared_bytes, uncertain_bytes, old_bytes, old_inodes;
 	} used;                     /* READY after MEASURE; see struct tree_usage */
 	struct memory_figures scan; /* READY after SCAN_MEMORY */
 };

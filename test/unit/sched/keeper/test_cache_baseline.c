@@ -23,7 +23,7 @@ static struct job_size start_of(struct cache_baseline baseline, uint64_t free, u
 	const struct disk_pressure pressure = {.baseline_free = free,
 					       .baseline_consumed = consumed};
 
-	return cache_baseline_holding(&baseline, &pressure, sized(900)).baseline;
+	return cache_baseline_holding(&baseline, &pressure, sized(900), 0).baseline;
 }
 
 static bool is_stale(struct cache_baseline baseline, uint64_t free, uint64_t consumed)
@@ -52,6 +52,16 @@ static void an_unknown_cache_is_neither_blamed_nor_cleared(void **)
 	assert_int_equal(start.apparent, 0);
 }
 
+static void old_files_are_no_growth_although_the_disk_lost_nothing(void **)
+{
+	const struct cache_baseline baseline = measured();
+	const struct disk_pressure pressure = {.baseline_free = 800, .baseline_consumed = 50};
+	const struct job_holding holding =
+		cache_baseline_holding(&baseline, &pressure, sized(900), 700);
+
+	assert_int_equal(holding.baseline.exclusive, 700);
+}
+
 static void a_cache_is_measured_again_only_after_a_large_change(void **)
 {
 	assert_true(is_stale((struct cache_baseline){0}, 800, 0));
@@ -66,6 +76,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(what_the_disk_lost_before_its_baseline_is_no_proven_growth),
 		cmocka_unit_test(an_unknown_cache_is_neither_blamed_nor_cleared),
+		cmocka_unit_test(old_files_are_no_growth_although_the_disk_lost_nothing),
 		cmocka_unit_test(a_cache_is_measured_again_only_after_a_large_change),
 	};
 
