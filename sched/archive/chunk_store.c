@@ -9,6 +9,7 @@
 
 #include "core/base/minmax.h"
 #include "core/base/must.h"
+#include "core/base/u32_order.h"
 #include "sched/archive/chunker.h"
 #include "sched/archive/file_digest.h"
 #include "sched/archive/left_out.h"
@@ -78,13 +79,6 @@ static void query_packs(const struct chunk_store *s, bool *is_stored)
 	}
 }
 
-static int compare_u32(const void *left, const void *right)
-{
-	const uint32_t a = *(const uint32_t *)left, b = *(const uint32_t *)right;
-
-	return (a > b) - (a < b);
-}
-
 /* Bounds what successive edits accumulate: unused bytes, to as many as are used, and small packs. */
 static void drop_wasteful_packs(const struct upload_index *index, uint32_t average_size,
 				bool *is_reusable)
@@ -98,7 +92,7 @@ static void drop_wasteful_packs(const struct upload_index *index, uint32_t avera
 		if (index->packs[i].raw_size < average_size / 4)
 			small_sizes[small_count++] = index->packs[i].live_size;
 	}
-	qsort(small_sizes, small_count, sizeof(*small_sizes), compare_u32);
+	qsort(small_sizes, small_count, sizeof(*small_sizes), u32_order);
 	for (uint32_t i = 0; i < index->pack_count; i++) {
 		const struct indexed_pack *pack = &index->packs[i];
 

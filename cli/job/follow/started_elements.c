@@ -6,6 +6,7 @@
 #include "cli/client/arguments.h"
 #include "cli/client/pages.h"
 #include "core/base/grow.h"
+#include "core/base/u32_order.h"
 #include "sched/api/column_reader.h"
 #include "sched/api/job_columns.h"
 #include "sched/api/jobs.h"
@@ -23,13 +24,6 @@ static void add_page(const struct table *page, uint32_t first, struct started_el
 		GROW(out->indexes, out->capacity, out->count + 1, 16);
 		out->indexes[out->count++] = (uint32_t)index;
 	}
-}
-
-static int compare_indexes(const void *a, const void *b)
-{
-	const uint32_t x = *(const uint32_t *)a, y = *(const uint32_t *)b;
-
-	return (x > y) - (x < y);
 }
 
 int started_elements_fetch(struct client *c, struct id array, uint32_t first,
@@ -50,6 +44,6 @@ int started_elements_fetch(struct client *c, struct id array, uint32_t first,
 		add_page(&page, first, out);
 	}
 	if (out->count > 0)
-		qsort(out->indexes, out->count, sizeof(*out->indexes), compare_indexes);
+		qsort(out->indexes, out->count, sizeof(*out->indexes), u32_order);
 	return EXIT_OK;
 }

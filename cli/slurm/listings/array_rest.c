@@ -8,6 +8,7 @@
 #include "cli/client/arguments.h"
 #include "cli/slurm/cluster.h"
 #include "core/base/grow.h"
+#include "core/base/u32_order.h"
 #include "sched/proto/wait_cause.h"
 
 #define LISTED_INDEXES_MAX 10u /* more are written as FIRST-LAST:STEP */
@@ -59,17 +60,10 @@ bool array_rest_takes_row(struct array_rest *rest, const struct listed_row *row)
 	return true;
 }
 
-static int compare_indexes(const void *left, const void *right)
-{
-	const uint32_t a = *(const uint32_t *)left, b = *(const uint32_t *)right;
-
-	return (a > b) - (a < b);
-}
-
 bool array_rest_has_row(const struct array_rest *rest, uint32_t index)
 {
-	return rest->later_count > 0 && bsearch(&index, rest->later, rest->later_count,
-						sizeof(*rest->later), compare_indexes);
+	return rest->later_count > 0 &&
+	       bsearch(&index, rest->later, rest->later_count, sizeof(*rest->later), u32_order);
 }
 
 /* UPGRADE_FROM(0.6.0): remove this with may_be_cancelled. */
@@ -86,7 +80,7 @@ static bool is_element_unmet(uint32_t array_number, uint32_t index)
 void array_rest_finish(struct array_rest *rest)
 {
 	if (rest->later_count > 1)
-		qsort(rest->later, rest->later_count, sizeof(*rest->later), compare_indexes);
+		qsort(rest->later, rest->later_count, sizeof(*rest->later), u32_order);
 	for (; array_rest_has_row(rest, rest->next_index); rest->earlier_count++)
 		rest->next_index = job_array_next(&rest->range, rest->next_index);
 	if (rest->may_be_cancelled && rest->job.state < SLURM_COMPLETING &&

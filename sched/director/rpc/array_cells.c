@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "core/base/grow.h"
+#include "core/base/u32_order.h"
 #include "sched/api/job_columns.h"
 #include "sched/director/control/context.h"
 #include "sched/job/arrays/columns.h"
@@ -60,13 +61,6 @@ struct listing_cell array_cells_values(struct buffer *scratch, const struct job_
 
 /* --- Failed elements --- */
 
-static int compare_u32(const void *a, const void *b)
-{
-	uint32_t x = *(const uint32_t *)a, y = *(const uint32_t *)b;
-
-	return (x > y) - (x < y);
-}
-
 static void add_failed(struct failed_indexes *failed, const struct array_state *array,
 		       enum element_outcome outcome, bool with_cancelled)
 {
@@ -96,7 +90,7 @@ struct failed_indexes array_cells_find_failed(const struct director *d,
 	if (with_cancelled)
 		add_failed(&failed, array, ELEMENT_UNSTARTED, true);
 	if (failed.count > 1)
-		qsort(failed.items, failed.count, sizeof(*failed.items), compare_u32);
+		qsort(failed.items, failed.count, sizeof(*failed.items), u32_order);
 	return failed;
 }
 
