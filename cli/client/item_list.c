@@ -26,29 +26,11 @@ uint32_t item_list_take(struct item_list *list)
 	return item;
 }
 
-static enum err encode_items(const struct item_list *list, struct buffer *out)
+static enum err encode_item(const void *context, uint32_t position, struct buffer *out)
 {
-	const struct pipeline *requests = list->requests;
-	struct request_list encoded = {.count = list->sent_count};
-	AUTO_BUFFER storage = BUFFER_INIT(FRAME_MAX);
-	AUTO_BUFFER item = BUFFER_INIT(FRAME_MAX);
-	size_t offset = 0;
+	const struct item_list *list = context;
 
-	for (uint32_t i = 0; i < encoded.count; i++) {
-		buffer_clear(&item);
-		enum err err = requests->encode(requests->context, list->items[i], &item);
-
-		if (err == OK)
-			err = buffer_append(&storage, buffer_bytes(&item));
-		if (err != OK)
-			return err;
-		encoded.items[i].len = item.len;
-	}
-	for (uint32_t i = 0; i < encoded.count; i++) { /* now that the storage no longer moves */
-		encoded.items[i].data = storage.data + offset;
-		offset += encoded.items[i].len;
-	}
-	return request_list_encode(&encoded, out);
+	return list->requests->encode(list->requests->context, list->items[position], out);
 }
 
 enum err item_list_encode(struct item_list *list, struct buffer *out)
@@ -60,8 +42,8 @@ enum err item_list_encode(struct item_list *list, struct buffer *out)
 	must(list->count > 0);
 	list->sent_count = list->is_refused ? 1 : list->count;
 	if (list->sent_count == 1)
-		return requests->encode(requests->context, list->items[0], out);
-	return encode_items(list, out);
+		return encode_item(list, 0, out);
+	return request_list_encode(list->sent_count, encode_item, list, out);
 }
 
 /* Each item that was sent gets its own answer, or else `common`. With neither, it is sent again. */

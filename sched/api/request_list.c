@@ -24,14 +24,19 @@ bool request_is_list(enum rpc_method method, struct bytes arguments)
 	return takes_lists(method) && unpack_bool(&u);
 }
 
-enum err request_list_encode(const struct request_list *list, struct buffer *out)
+enum err request_list_encode(uint32_t count, request_item_encoder *encode, const void *context,
+			     struct buffer *out)
 {
+	AUTO_BUFFER item = BUFFER_INIT(FRAME_MAX);
 	struct pack p = pack_message(out, 2);
 
 	pack_bool(&p, true);
-	pack_array(&p, list->count);
-	for (uint32_t i = 0; i < list->count; i++)
-		pack_bin(&p, list->items[i]);
+	pack_array(&p, count);
+	for (uint32_t i = 0; i < count && p.err == OK; i++) {
+		buffer_clear(&item);
+		p.err = encode(context, i, &item);
+		pack_bin(&p, buffer_bytes(&item));
+	}
 	return pack_end(&p);
 }
 

@@ -23,9 +23,13 @@ struct request_list {
 	struct bytes items[REQUEST_LIST_MAX];
 };
 
+/* Appends the arguments of the item at `position` to `out`. */
+typedef enum err request_item_encoder(const void *context, uint32_t position, struct buffer *out);
+
 /* Whether these arguments are a list, though perhaps a malformed one. */
 bool request_is_list(enum rpc_method method, struct bytes arguments);
-MUST_USE enum err request_list_encode(const struct request_list *list, struct buffer *out);
+MUST_USE enum err request_list_encode(uint32_t count, request_item_encoder *encode,
+				      const void *context, struct buffer *out);
 /* `out` borrows from `arguments`. */
 MUST_USE enum err request_list_decode(struct bytes arguments, struct request_list *out);
 

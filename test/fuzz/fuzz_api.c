@@ -40,6 +40,11 @@ static void fuzz_calendar_requests(struct bytes body)
 		must(service_name_is_valid(request.name));
 }
 
+static enum err copy_item(const void *list, uint32_t position, struct buffer *out)
+{
+	return buffer_append(out, ((const struct request_list *)list)->items[position]);
+}
+
 static void fuzz_request_lists(struct bytes body)
 {
 	static struct request_list list, again;
@@ -47,7 +52,7 @@ static void fuzz_request_lists(struct bytes body)
 
 	if (request_list_decode(body, &list) == OK) {
 		must(request_is_list(RPC_JOB_CANCEL, body));
-		must_ok(request_list_encode(&list, &encoded));
+		must_ok(request_list_encode(list.count, copy_item, &list, &encoded));
 		must_ok(request_list_decode(buffer_bytes(&encoded), &again));
 		must(again.count == list.count);
 	}

@@ -1,5 +1,5 @@
 /* Operations that apply an action to a list of jobs, or to one page of those that match a filter. */
-#include <stdlib.h>
+#include <string.h>
 
 #include "core/base/must.h"
 #include "net/http/api/jobs.h"
@@ -62,24 +62,11 @@ static enum err encode_action(const struct api_call *call, const char *job, stru
 	return job_action_encode_like(&request, job, out);
 }
 
-static enum err encode_list(struct api_call *call)
+static enum err encode_item(const void *context, uint32_t position, struct buffer *out)
 {
-	const struct bulk *bulk = call->state;
-	struct request_list list = {.count = (uint32_t)json_array_size(bulk->jobs)};
-	struct buffer *items = must_calloc(list.count, sizeof(*items));
-	enum err err = OK;
+	const struct api_call *call = context;
 
-	for (uint32_t i = 0; i < list.count && err == OK; i++) {
-		buffer_init(&items[i], FRAME_MAX);
-		err = encode_action(call, job_at(bulk, i), &items[i]);
-		list.items[i] = buffer_bytes(&items[i]);
-	}
-	if (err == OK)
-		err = request_list_encode(&list, api_arguments(call));
-	for (uint32_t i = 0; i < list.count; i++)
-		buffer_fini(&items[i]);
-	free(items);
-	return err;
+	return encode_action(call, job_at(call->state, position), out);
 }
 
 static void add_outcome(struct api_call *call, const char *job, const struct rpc_response *response)
@@ -161,17 +148,19 @@ static void on_single_changed(struct api_call *call, struct bytes body)
 static void change_rest(struct api_call *call)
 {
 	const struct bulk *bulk = call->state;
+	const uint32_t count = (uint32_t)json_array_size(bulk->jobs);
 
-	if (json_array_size(bulk->jobs) == 0) {
+	if (count == 0) {
 		api_respond(call, json_incref(call->result));
 	} else if (bulk->sends_singly) {
 		call->failed = on_single_outcome;
-		api_rpc(call, call->operation->rpc,
-			encode_action(call, job_at(bulk, 0), api_arguments(call)),
+		api_rpc(call, call->operation->rpc, encode_item(call, 0, api_arguments(call)),
 			on_single_changed);
 	} else {
 		call->failed = on_list_failure;
-		api_rpc(call, call->operation->rpc, encode_list(call), on_list_answered);
+		api_rpc(call, call->operation->rpc,
+			request_list_encode(count, encode_item, call, api_arguments(call)),
+			on_list_answered);
 	}
 }
 

@@ -16,29 +16,21 @@ static struct world *world_with_queued_jobs(void **state)
 	return w;
 }
 
-static void encode_item(enum rpc_method method, struct id job, struct buffer *out)
+static enum err encode_item(const void *context, uint32_t position, struct buffer *out)
 {
+	const enum rpc_method *method = context;
 	struct job_wait_request wait = {.cursor = JOB_CURSOR_UNTIL_ENDED, .wait_ms = 20000};
 
-	id_format(job, wait.prefix);
-	must_ok(method == RPC_JOB_WAIT ? job_wait_request_encode(&wait, out)
-				       : job_request_encode(wait.prefix, out));
+	id_format(jobs[position], wait.prefix);
+	return *method == RPC_JOB_WAIT ? job_wait_request_encode(&wait, out)
+				       : job_request_encode(wait.prefix, out);
 }
 
 static const struct heard_answer *send_list(struct world *w, enum rpc_method method)
 {
-	struct request_list list = {.count = JOB_COUNT};
-	struct buffer items[JOB_COUNT], arguments = BUFFER_INIT(FRAME_MAX);
+	struct buffer arguments = BUFFER_INIT(FRAME_MAX);
+	const enum err err = request_list_encode(JOB_COUNT, encode_item, &method, &arguments);
 
-	for (uint32_t i = 0; i < JOB_COUNT; i++) {
-		buffer_init(&items[i], FRAME_MAX);
-		encode_item(method, jobs[i], &items[i]);
-		list.items[i] = buffer_bytes(&items[i]);
-	}
-	const enum err err = request_list_encode(&list, &arguments);
-
-	for (uint32_t i = 0; i < JOB_COUNT; i++)
-		buffer_fini(&items[i]);
 	return answer_of(w, ask(w, (uint8_t)method, 0, err, &arguments));
 }
 
