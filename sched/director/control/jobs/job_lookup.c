@@ -104,62 +104,88 @@ bool job_lookup_first_job_is_gone(const struct director *d)
 	return job_numbers_is_used(d, 1) && !first.entry && !first.array;
 }
 
-static const char *why_element_is_missing(const struct array_state *array, bool may_start)
+/* Parses the INDEX of ID.INDEX. Returns false unless the array has that element. */
+static bool parse_index(const struct array_state *array, const char *text, uint32_t *index)
 {
-	if (!may_start)
-		return "has ended and is no longer in the job history";
-	return array->entry->ended ? "did not start before the array ended" : "has not started yet";
+	return text_to_u32(text, index) == OK && job_array_contains(&array->range, *index);
 }
 
-/* Resolve ID.INDEX. */
-static struct job_entry *find_element(struct director *d, const char *name, const char *dot,
-				      uint32_t *unstarted, const struct reply_target *reply)
+static bool may_start(const struct array_state *array, uint32_t index)
 {
-	char array[JOB_REF_LEN + 1] = "", reason[REASON_TEXT_MAX] = "";
-	struct job job;
-	uint32_t index;
-	bool may_start = false;
+	return index >= array->progress.next_index;
+}
 
-	memcpy(array, name, (size_t)(dot - name));
-	struct job_entry *entry = job_lookup(d, array, reply);
-	if (!entry)
+/* Returns the element's entry, or NULL. For `unstarted`, see job_lookup_or_array(). */
+static struct job_entry *match_element(const struct director *d, const struct array_state *array,
+				       uint32_t index, uint32_t *unstarted)
+{
+	struct job_entry *entry = job_index_find(&d->jobs, job_array_element_id(array->job, index));
+	struct job job;
+
+	if (entry && (unstarted || txn_read_job(d, entry, &job) == OK))
+		return entry;
+	if (!unstarted || !may_start(array, index))
 		return NULL;
-	id_format(entry->id, array); /* the first characters of a number would name another job */
-	const struct array_state *elements = job_index_as_array(&d->jobs, entry);
-	if (!elements) {
-		snprintf(reason, sizeof(reason), "job %.8s is not an array; leave out .%.9s", array,
-			 dot + 1);
-	} else if (text_to_u32(dot + 1, &index) != OK ||
-		   !job_array_contains(&elements->range, index)) {
-		snprintf(reason, sizeof(reason), "array %.8s has no element %.9s; its range is %s",
-			 array, dot + 1, job_array_text(&elements->range).s);
-	} else {
-		entry = job_index_find(&d->jobs, job_array_element_id(elements->job, index));
-		if (entry && (unstarted || txn_read_job(d, entry, &job) == OK))
-			return entry;
-		may_start = index >= elements->progress.next_index;
-		if (may_start && unstarted) {
-			*unstarted = index;
-			return elements->entry;
-		}
-		snprintf(reason, sizeof(reason), "element %s of array %.8s %s", dot + 1, array,
-			 why_element_is_missing(elements, may_start));
+	*unstarted = index;
+	return array->entry;
+}
+
+static void refuse_missing_element(struct director *d, const struct array_state *array,
+				   uint32_t index, const struct reply_target *reply)
+{
+	const struct id_text id = id_text(array->job);
+	char reason[REASON_TEXT_MAX];
+
+	if (may_start(array, index)) {
+		reply_not_found(d, reply, "element %u of array %.8s %s", index, id.s,
+				array->entry->ended ? "did not start before the array ended"
+						    : "has not started yet");
+		return;
 	}
-	if (may_start) /* a successor cannot change the other answers */
-		reply_not_found(d, reply, "%s", reason);
-	else
-		reply_refuse_as(d, reply, EXIT_ERROR, RPC_ERROR_NOT_FOUND, reason);
-	return NULL;
+	/* A successor cannot change this answer. */
+	snprintf(reason, sizeof(reason),
+		 "element %u of array %.8s has ended and is no longer in the job history", index,
+		 id.s);
+	reply_refuse_as(d, reply, EXIT_ERROR, RPC_ERROR_NOT_FOUND, reason);
 }
 
 static struct job_entry *find_by_index(struct director *d, const struct array_state *array,
 				       uint32_t index, uint32_t *unstarted,
 				       const struct reply_target *reply)
 {
-	char element[JOB_REF_LEN + 2];
+	struct job_entry *entry = match_element(d, array, index, unstarted);
 
-	snprintf(element, sizeof(element), "%s.%u", id_text(array->job).s, index);
-	return find_element(d, element, element + ID_TEXT_LEN, unstarted, reply);
+	if (!entry)
+		refuse_missing_element(d, array, index, reply);
+	return entry;
+}
+
+/* Resolve ID.INDEX. */
+static struct job_entry *find_element(struct director *d, const char *name, const char *dot,
+				      uint32_t *unstarted, const struct reply_target *reply)
+{
+	char base[JOB_REF_LEN + 1] = "", reason[REASON_TEXT_MAX];
+	uint32_t index;
+
+	memcpy(base, name, (size_t)(dot - name));
+	const struct job_entry *entry = job_lookup(d, base, reply);
+
+	if (!entry)
+		return NULL;
+	const struct array_state *array = job_index_as_array(&d->jobs, entry);
+
+	if (array && parse_index(array, dot + 1, &index))
+		return find_by_index(d, array, index, unstarted, reply);
+	const struct id_text id = id_text(entry->id); /* part of a number would name another job */
+
+	if (array)
+		snprintf(reason, sizeof(reason), "array %.8s has no element %.9s; its range is %s",
+			 id.s, dot + 1, job_array_text(&array->range).s);
+	else
+		snprintf(reason, sizeof(reason), "job %.8s is not an array; leave out .%.9s", id.s,
+			 dot + 1);
+	reply_refuse_as(d, reply, EXIT_ERROR, RPC_ERROR_NOT_FOUND, reason);
+	return NULL;
 }
 
 /* An element without a record. Part of an id does not reveal its index, so that takes a search. */
@@ -401,25 +427,19 @@ bool job_lookup_number(const struct director *d, const char *text, struct job_vi
 {
 	const char *dot = strchr(text, '.');
 	char base[JOB_REF_LEN + 1];
-	uint32_t number;
+	uint32_t number, unstarted = NO_ELEMENT;
 
 	if (!bytes_to_string(bytes_before(bytes_str(text), '.'), base, sizeof(base)) ||
 	    !job_number_parse(base, &number))
 		return false;
 	struct numbered_job found = match_number(d, number);
 
-	if (found.entry && !dot)
-		return job_view_read(d, found.entry, NO_ELEMENT, view);
-	if (dot)
+	if (dot) {
 		found.array = found.entry ? job_index_as_array(&d->jobs, found.entry) : NULL;
-	if (!found.array || (dot && text_to_u32(dot + 1, &found.index) != OK) ||
-	    !job_array_contains(&found.array->range, found.index))
-		return false;
-	const struct job_entry *element =
-		job_index_find(&d->jobs, job_array_element_id(found.array->job, found.index));
-
-	if (element)
-		return job_view_read(d, element, NO_ELEMENT, view);
-	return found.index >= found.array->progress.next_index &&
-	       job_view_read(d, found.array->entry, found.index, view);
+		if (!found.array || !parse_index(found.array, dot + 1, &found.index))
+			return false;
+	}
+	if (found.array)
+		found.entry = match_element(d, found.array, found.index, &unstarted);
+	return found.entry && job_view_read(d, found.entry, unstarted, view);
 }
