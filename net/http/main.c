@@ -119,8 +119,7 @@ static void prepare_process(void)
 		(void)signal(ignored[i], SIG_IGN);
 	(void)!prctl(PR_SET_DUMPABLE, 0);
 	(void)!prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0);
-	/* One password hash at a time bounds their memory and CPU. */
-	setenv("UV_THREADPOOL_SIZE", "1", 1);
+	setenv("UV_THREADPOOL_SIZE", "2", 1); /* one for each work_queue of the server */
 }
 
 static int fail(int code, const char *text)

@@ -5,14 +5,19 @@
 
 #include "core/base/must.h"
 #include "net/http/base/limits.h"
+#include "sched/api/access.h"
 
 static void on_identified(struct exchange *x, uint32_t tag, const struct rpc_response *response)
 {
+	struct whoami_response sender;
+
 	(void)tag;
-	if (response->code == EXIT_OK)
-		exchange_receive_body(x);
-	else
+	if (response->code != EXIT_OK)
 		api_fail_rpc(x->state, response);
+	else if (whoami_response_decode(response->body, &sender) != OK)
+		api_fail_bad_response(x->state);
+	else
+		exchange_receive_body(x, sender.principal.uid);
 }
 
 void large_body_admit(struct exchange *x, const struct api_operation *operation)
@@ -68,9 +73,9 @@ void large_body_process(struct api_call *call, api_work_fn *work, api_fn *done)
 	}
 	call->offloaded = must_calloc(1, sizeof(*call->offloaded));
 	*call->offloaded = (struct api_offloaded){.work = work, .done = done};
-	if (exchange_offload(call->x, run_work, on_work_done))
-		return;
-	free(call->offloaded);
-	call->offloaded = NULL;
-	api_fail(call, 503, NULL, "this scheduler is busy with logins; try again");
+	static_assert(HTTP_LARGE_BODIES_MAX <= HTTP_OFFLOADS_MAX,
+		      "the queue holds every large body");
+	const bool is_queued = exchange_offload(call->x, run_work, on_work_done);
+
+	must(is_queued);
 }

@@ -82,11 +82,11 @@ json_t *exchange_json_body(struct exchange *x, size_t flags)
 	return body;
 }
 
-void exchange_receive_body(struct exchange *x)
+void exchange_receive_body(struct exchange *x, uint32_t sender_uid)
 {
 	must(x->is_body_pending);
 	exchange_fini(x);
-	x->ops->receive_body(x);
+	x->ops->receive_body(x, sender_uid);
 }
 
 void *exchange_state_new(struct exchange *x, size_t size, void (*fini)(void *state))

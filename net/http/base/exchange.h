@@ -34,7 +34,7 @@ struct exchange_ops {
 	enum err (*read_zone)(const char *name, struct buffer *out);
 	void (*after)(struct exchange *x, uint32_t delay_ms, exchange_fn *done);
 	bool (*offload)(struct exchange *x, void (*work)(void *state), exchange_fn *done);
-	void (*receive_body)(struct exchange *x);
+	void (*receive_body)(struct exchange *x, uint32_t sender_uid);
 	void (*add_header)(struct exchange *x, const char *name, const char *value);
 	void (*respond)(struct exchange *x, unsigned status, const char *type, struct bytes body);
 	bool (*stream_begin)(struct exchange *x, const char *type);
@@ -79,8 +79,8 @@ json_t *exchange_parse_body(const struct exchange *x, size_t flags, char problem
 /* The same, but responds with the error. */
 json_t *exchange_json_body(struct exchange *x, size_t flags);
 /* Free the state, read the pending body, and run the handler again. Responds with an error instead
- * if there is no room beside the large bodies of other requests. */
-void exchange_receive_body(struct exchange *x);
+ * if there is no room beside the large bodies of other requests, or of the same sender. */
+void exchange_receive_body(struct exchange *x, uint32_t sender_uid);
 
 /* Allocate `x->state`, zeroed, once. When the exchange ends, `fini` (if not NULL) is called and the
  * state is freed. */
@@ -102,7 +102,8 @@ bool exchange_rpc_is_last(enum rpc_method method, const struct rpc_response *res
 MUST_USE enum err exchange_read_zone(struct exchange *x, const char *name, struct buffer *out);
 /* Set the exchange's one timer, replacing an earlier setting. */
 void exchange_after(struct exchange *x, uint32_t delay_ms, exchange_fn *done);
-/* Run work(x->state) on another thread. Returns false if too much work is queued. */
+/* Run work(x->state) on another thread. Returns false if too much work is queued. Requests with a large
+ * body have a thread and a queue of their own. */
 MUST_USE bool exchange_offload(struct exchange *x, void (*work)(void *state), exchange_fn *done);
 
 /* Add a response header, before responding. Copies both strings. The server adds the security

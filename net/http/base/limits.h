@@ -34,10 +34,9 @@
 /* Bodies up to this size pass even when a budget is used up, so that a few large transfers cannot
  * block submits, logins and errors. */
 #define HTTP_SMALL_BODY 4096u
-/* All bodies above HTTP_BODY_MAX, by their Content-Length. One client on a slow link holds its part for
- * minutes, so it must leave room for the largest body of another. */
-#define HTTP_LARGE_BUDGET (2 * HTTP_LARGE_BODY_MAX)
-/* So that their decoding leaves most of HTTP_OFFLOADS_MAX to logins. */
+/* All bodies above HTTP_BODY_MAX, by their Content-Length and by number. A client on a slow link holds its
+ * part for minutes, so one user gets half of each. That leaves room for the largest body of another. */
+#define HTTP_LARGE_BUDGET     (2 * HTTP_LARGE_BODY_MAX)
 #define HTTP_LARGE_BODIES_MAX 8u
 
 /* For the TLS handshake and the headers, and then again for each HTTP_BODY_MAX of the body. */

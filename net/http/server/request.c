@@ -45,8 +45,7 @@ static void finish(struct request *r)
 	if (r->exchange.on_end)
 		r->exchange.on_end(&r->exchange);
 	agent_link_cancel(&r->calls);
-	if (r->work_fn)
-		(void)uv_cancel((uv_req_t *)&r->work);
+	r->work.is_cancelled = true;
 }
 
 static void set_response_bytes(struct request *r, size_t bytes)
@@ -64,12 +63,10 @@ static void release(struct request *r)
 		MHD_destroy_response(r->response);
 	set_response_bytes(r, 0);
 	r->server->streams -= r->is_stream;
-	if (r->has_large_body) {
-		r->server->large_bodies--;
-		r->server->large_bytes -= r->content_length;
-	} else {
+	if (r->has_large_body)
+		LIST_REMOVE(r, large_entry);
+	else
 		r->server->upload_bytes -= r->body.capacity;
-	}
 	buffer_fini(&r->body);
 	buffer_fini(&r->extra_headers);
 	buffer_fini(&r->output);
@@ -127,19 +124,17 @@ static void after(struct exchange *x, uint32_t delay_ms, exchange_fn *done)
 	uv_timer_start(&r->timer, on_timer, (uint64_t)delay_ms + 1, 0);
 }
 
-static void on_work(uv_work_t *work)
+static void on_work(void *context)
 {
-	struct request *r = work->data;
+	struct request *r = context;
 
 	r->work_fn(r->exchange.state);
 }
 
-static void on_work_done(uv_work_t *work, int status)
+static void on_work_done(void *context)
 {
-	struct request *r = work->data;
+	struct request *r = context;
 
-	(void)status;
-	r->server->offloads--;
 	r->work_fn = NULL;
 	request_run(r, r->work_done);
 	release(r);
@@ -148,31 +143,54 @@ static void on_work_done(uv_work_t *work, int status)
 static bool offload(struct exchange *x, void (*work)(void *state), exchange_fn *done)
 {
 	struct request *r = request_of(x);
+	struct work_queue *queue = r->has_large_body ? &r->server->decoding : &r->server->hashing;
 
 	must(!r->work_fn);
-	if (r->server->offloads == HTTP_OFFLOADS_MAX)
+	if (queue->count == HTTP_OFFLOADS_MAX)
 		return false;
-	r->server->offloads++;
 	r->references++;
 	r->work_fn = work;
 	r->work_done = done;
-	uv_queue_work(r->server->loop, &r->work, on_work, on_work_done);
+	r->work = (struct work_item){
+		.context = r, .run = on_work, .done = on_work_done, .is_cancelled = r->finished};
+	work_queue_add(queue, &r->work);
 	return true;
 }
 
-static void receive_body(struct exchange *x)
+/* Returns NULL if there is room for the request's large body. */
+static const char *check_large_body(const struct request *r)
+{
+	size_t all_bytes = r->content_length, own_bytes = r->content_length;
+	uint32_t all_count = 1, own_count = 1;
+	const struct request *other;
+
+	LIST_FOREACH (other, &r->server->large_requests, large_entry) {
+		all_bytes += other->content_length;
+		all_count++;
+		if (other->sender_uid != r->sender_uid)
+			continue;
+		own_bytes += other->content_length;
+		own_count++;
+	}
+	if (own_count > HTTP_LARGE_BODIES_MAX / 2 || own_bytes > HTTP_LARGE_BUDGET / 2)
+		return "too many of your requests with large tables are in progress; try again";
+	if (all_count > HTTP_LARGE_BODIES_MAX || all_bytes > HTTP_LARGE_BUDGET)
+		return "too many requests with large tables are in progress; try again";
+	return NULL;
+}
+
+static void receive_body(struct exchange *x, uint32_t sender_uid)
 {
 	struct request *r = request_of(x);
-	struct server *server = r->server;
 
-	if (server->large_bodies == HTTP_LARGE_BODIES_MAX ||
-	    server->large_bytes + r->content_length > HTTP_LARGE_BUDGET) {
-		exchange_fail(x, 429, "rate_limited",
-			      "too many requests with large tables are in progress; try again");
+	r->sender_uid = sender_uid;
+	const char *refusal = check_large_body(r);
+
+	if (refusal) {
+		exchange_fail(x, 429, "rate_limited", "%s", refusal);
 		return;
 	}
-	server->large_bodies++;
-	server->large_bytes += r->content_length;
+	LIST_INSERT_HEAD(&r->server->large_requests, r, large_entry);
 	r->has_large_body = true;
 	x->is_body_pending = false;
 	buffer_init(&r->body, r->content_length);
@@ -410,7 +428,7 @@ struct request *request_open(struct server *server, struct connection *connectio
 	uv_timer_init(server->loop, &r->timer);
 	uv_timer_init(server->loop, &r->heartbeat);
 	r->references = 2;
-	r->timer.data = r->heartbeat.data = r->work.data = r;
+	r->timer.data = r->heartbeat.data = r;
 	return r;
 }
 

@@ -17,12 +17,14 @@ struct request {
 	struct http_field fields[HTTP_FIELDS_MAX]; /* the query, then the headers */
 	struct buffer body;
 	size_t content_length; /* 0 without that header */
-	bool has_large_body;   /* it has been admitted, and counts towards HTTP_LARGE_BUDGET */
+	bool has_large_body;   /* it has been admitted, and is in the server's large_requests */
+	LIST_ENTRY(request) large_entry;
+	uint32_t sender_uid; /* of a large body */
 
 	struct agent_calls calls;
 	uv_timer_t timer;
 	exchange_fn *timer_done;
-	uv_work_t work;
+	struct work_item work;
 	void (*work_fn)(void *state); /* NULL unless work is queued or running */
 	exchange_fn *work_done;
 

@@ -117,6 +117,8 @@ static bool start(struct server *s, uv_loop_t *loop, const char *socket_path, ex
 		return false;
 	s->loop = loop;
 	s->handler = handler;
+	work_queue_init(&s->hashing, loop);
+	work_queue_init(&s->decoding, loop);
 	s->agent = agent_link_open(loop, socket_path);
 	site_init(&s->site, s->connections.tls);
 	s->connections.daemon = daemon;

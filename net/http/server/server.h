@@ -4,6 +4,7 @@
 #include "net/http/builtin/site.h"
 #include "net/http/server/agent_link.h"
 #include "net/http/server/connection.h"
+#include "net/http/server/work_queue.h"
 
 struct server {
 	uv_loop_t *loop;
@@ -19,8 +20,12 @@ struct server {
 	bool stopping; /* set to stop the loop once the finished responses are sent */
 
 	/* Usage, to compare with net/http/base/limits.h. */
-	size_t upload_bytes, large_bytes, response_bytes;
-	uint32_t streams, offloads, large_bodies;
+	size_t upload_bytes, response_bytes;
+	uint32_t streams;
+	LIST_HEAD(, request) large_requests; /* those with a large body that has been admitted */
+
+	/* One hash and one decoding at a time bound their memory and CPU. */
+	struct work_queue hashing, decoding;
 };
 
 /* Serve HTTPS_LISTENER_FD. `s` must be zeroed. Returns false if libmicrohttpd cannot start. */
