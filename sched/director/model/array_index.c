@@ -126,8 +126,7 @@ void array_index_remove_if_unused(struct array_index *index, uint32_t slot)
 {
 	struct array_state *array = index->slots[slot];
 
-	if (array->entry || array->active.count || array_state_count_waiting_records(array) ||
-	    array_state_count_ended_records(array))
+	if (array->entry || array_state_count_records(array) > 0)
 		return;
 	clear_dirty(index, array);
 	(void)id_map_remove(&index->by_id, array->job);
@@ -369,6 +368,12 @@ uint32_t array_state_count_ended_records(const struct array_state *array)
 	return count;
 }
 
+uint32_t array_state_count_records(const struct array_state *array)
+{
+	return array->active.count + array_state_count_waiting_records(array) +
+	       array_state_count_ended_records(array);
+}
+
 bool array_state_has_started(const struct array_state *array)
 {
 	const struct job_entry *entry;
@@ -399,9 +404,8 @@ bool array_state_has_failed(const struct array_state *array)
 static uint32_t count_derived(const struct array_state *array)
 {
 	const uint32_t total = job_array_count(&array->range);
-	const uint32_t recorded = array->active.count + array->progress.succeeded +
-				  array->progress.failed + array_state_count_ended_records(array) +
-				  array_state_count_waiting_records(array);
+	const uint32_t recorded = array->progress.succeeded + array->progress.failed +
+				  array_state_count_records(array);
 
 	return array->progress.rest_cancelled || recorded > total ? 0 : total - recorded;
 }

@@ -162,6 +162,8 @@ void array_state_update(struct array_index *index, struct array_state *array,
 /* Elements with a record that have yet to start, or to start again. */
 uint32_t array_state_count_waiting_records(const struct array_state *array);
 uint32_t array_state_count_ended_records(const struct array_state *array);
+/* Of all elements, in any state. */
+uint32_t array_state_count_records(const struct array_state *array);
 /* Whether any element has ever been assigned. */
 bool array_state_has_started(const struct array_state *array);
 /* Elements that have yet to start, or to start again. */

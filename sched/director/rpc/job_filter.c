@@ -15,6 +15,8 @@
 
 #define OWNER_COST     2u
 #define BYTES_PER_COST 256u
+/* An array's state and row take a walk through the entries of its elements. */
+#define ELEMENTS_PER_COST 16u
 
 static uint32_t default_states(const struct job_list_request *args,
 			       const struct listing_query *query)
@@ -221,6 +223,10 @@ static bool has_ended_before(const struct job *job, uint64_t wall_us)
 
 void job_filter_present(struct job_filter *filter, struct job_view *view)
 {
+	const struct array_state *array = job_index_as_array(&filter->d->jobs, view->entry);
+
+	if (array && job_is_array(&view->job))
+		filter->cost += array_state_count_records(array) / ELEMENTS_PER_COST;
 	job_view_present(filter->d, view);
 	filter->cost += JOB_FILTER_RECORD_COST + job_spec_size(&view->job.spec) / BYTES_PER_COST;
 }

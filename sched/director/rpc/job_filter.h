@@ -37,7 +37,7 @@ bool job_filter_matches_results(struct job_filter *filter, const struct job_entr
 
 /* --- With the record --- */
 
-/* Calls job_view_present(), which the next two need, and counts the record's cost. */
+/* Calls job_view_present(), which the next two need, and counts the job's cost. */
 void job_filter_present(struct job_filter *filter, struct job_view *view);
 bool job_filter_matches_state(const struct job_filter *filter, const struct job_view *view);
 bool job_filter_matches_except_state(struct job_filter *filter, const struct job_view *view);

@@ -149,12 +149,10 @@ static void scan_elements(struct scan *scan, const struct array_state *array)
 	const size_t list_count = sizeof(lists) / sizeof(*lists);
 	const bool has_begun = scan->key.element != 0;
 	const uint32_t last = has_begun ? be32toh(scan->key.element) - 1 : array->range.first;
-	size_t record_count = 0;
+	const size_t record_count = array_state_count_records(array);
 	bool is_complete = true;
 
 	static_assert(ELEMENT_OUTCOME_COUNT == 3, "every list must be above");
-	for (size_t i = 0; i < list_count; i++)
-		record_count += lists[i]->count;
 	if (should_walk(scan, array, last, record_count)) {
 		walk_indexes(scan, array, has_begun ? job_array_next(&array->range, last) : last);
 	} else {

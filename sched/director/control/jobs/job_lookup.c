@@ -160,6 +160,9 @@ static struct job_entry *find_by_index(struct director *d, const struct array_st
 	return entry;
 }
 
+static struct job_entry *find_reference(struct director *d, const char *text, uint32_t *unstarted,
+					const struct reply_target *reply);
+
 /* Resolve ID.INDEX. */
 static struct job_entry *find_element(struct director *d, const char *name, const char *dot,
 				      uint32_t *unstarted, const struct reply_target *reply)
@@ -168,7 +171,7 @@ static struct job_entry *find_element(struct director *d, const char *name, cons
 	uint32_t index;
 
 	memcpy(base, name, (size_t)(dot - name));
-	const struct job_entry *entry = job_lookup(d, base, reply);
+	const struct job_entry *entry = find_reference(d, base, NULL, reply);
 
 	if (!entry)
 		return NULL;
@@ -363,13 +366,8 @@ static struct job_entry *find_by_digits(struct director *d, const char *text, ui
 	return find_by_prefix(d, text, matches, reply);
 }
 
-struct job_entry *job_lookup(struct director *d, const char *text, const struct reply_target *reply)
-{
-	return job_lookup_or_array(d, text, NULL, reply);
-}
-
-struct job_entry *job_lookup_or_array(struct director *d, const char *text, uint32_t *unstarted,
-				      const struct reply_target *reply)
+static struct job_entry *find_reference(struct director *d, const char *text, uint32_t *unstarted,
+					const struct reply_target *reply)
 {
 	const char *dot = strchr(text, '.');
 	struct id_prefix prefix;
@@ -402,6 +400,25 @@ struct job_entry *job_lookup_or_array(struct director *d, const char *text, uint
 	if (is_number && prefix.digits < SHORT_ID_LEN)
 		return find_by_digits(d, text, number, &matches, reply);
 	return find_by_prefix(d, text, &matches, reply);
+}
+
+struct job_entry *job_lookup(struct director *d, const char *text, const struct reply_target *reply)
+{
+	return job_lookup_or_array(d, text, NULL, reply);
+}
+
+struct job_entry *job_lookup_or_array(struct director *d, const char *text, uint32_t *unstarted,
+				      const struct reply_target *reply)
+{
+	uint32_t index = NO_ELEMENT;
+	struct job_entry *entry = find_reference(d, text, unstarted ? &index : NULL, reply);
+	const struct array_state *array = entry ? job_index_as_array(&d->jobs, entry) : NULL;
+
+	if (unstarted && index != NO_ELEMENT)
+		*unstarted = index;
+	else if (array)
+		d->named_record_count += array_state_count_records(array);
+	return entry;
 }
 
 static bool read_view(struct director *d, const struct job_entry *entry, uint32_t index,
