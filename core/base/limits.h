@@ -17,6 +17,9 @@
 #define FRAME_MAX (1u << 20)
 /* Bytes queued for one peer, so a slow one cannot exhaust memory. Further frames are refused. */
 #define CHANNEL_QUEUE_MAX (8u << 20)
+/* Above this much queued output, EVENT_CONGESTED makes bulk senders pause. An overflow would close
+ * the connection for all its users. */
+#define CHANNEL_CONGESTED_BYTES (CHANNEL_QUEUE_MAX / 4)
 /* Inbound and outbound connections of one node: twice WORKERS_MAX. */
 #define LINKS_MAX 20000u
 /* Handshakes in progress, at 5 KiB each. Bounds the memory of unauthenticated peers, yet lets a

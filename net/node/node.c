@@ -8,6 +8,7 @@
 #include "discovery/discovery.h"
 #include "gossip/swim.h"
 #include "net/node/access_gate.h"
+#include "net/node/congestion.h"
 #include "net/node/credential_server.h"
 #include "net/node/director_release.h"
 #include "net/node/dispatch.h"
@@ -547,8 +548,11 @@ static void route_event(struct node *n, const struct event *event)
 	case EVENT_FETCHED:
 		step_component(n, node_untag_token(&untagged.fetched.token), &untagged);
 		break;
+	case EVENT_CONGESTED:
+		links_set_congested(n->links, event->stream.conn, event->stream.congested);
+		step_component(n, COMPONENT_WORKER, event); /* which pauses job output */
+		break;
 	case EVENT_KEEPER:
-	case EVENT_CONGESTED: /* only the worker sends bulk data (job output) */
 		step_component(n, COMPONENT_WORKER, event);
 		break;
 	case EVENT_MULTICAST:
@@ -601,7 +605,7 @@ static void drain_queues(struct node *n)
 		else if (effect.kind == EFFECT_CHECK_LINK)
 			links_check(n->links, &effect, n->outbox);
 		else
-			links_send(n->links, n->now_us, &effect, n->outbox);
+			congestion_send_frame(n, &effect);
 	}
 	n->event_count = 0;
 	n->link_effect_count = 0;
@@ -678,6 +682,7 @@ void node_turn(struct node *n, uint64_t now_us, uint64_t wall_us, struct outbox 
 		https_directory_turn(n);
 		node_dispatch_effects(n, COMPONENT_RPC);
 		drain_queues(n);
+		links_end_turn(n->links);
 	}
 	n->outbox = NULL;
 }

@@ -224,6 +224,19 @@ static void forward_request(struct router *r, const struct event *event,
 	}
 }
 
+bool router_refuse_unsent(struct router *r, uint64_t request_id, const char *error,
+			  struct outbox *outbox)
+{
+	struct forward *forward = forward_with_id(r, request_id);
+
+	if (!forward)
+		return false;
+	outbox_respond(outbox, &forward->from, forward->purpose, forward->caller_request_id,
+		       (struct rpc_response){.code = EXIT_NO_DIRECTOR, .error = bytes_str(error)});
+	forward_remove(r, forward);
+	return true;
+}
+
 void router_probe(struct router *r, const struct peer *to, enum link_purpose purpose,
 		  struct outbox *outbox)
 {

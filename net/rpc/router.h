@@ -60,6 +60,10 @@ enum router_target router_route(struct router *r, const struct event *event,
 /* Handle the FRAME_RESPONSE to a forwarded request, an EVENT_LINK or an EVENT_WAKE. */
 void router_step(struct router *r, const struct event *event, struct outbox *outbox);
 uint64_t router_deadline_us(const struct router *r);
+/* Tell the caller of a forwarded request to retry, because its frame will not be sent. Returns false
+ * if the request is not one of those. */
+bool router_refuse_unsent(struct router *r, uint64_t request_id, const char *error,
+			  struct outbox *outbox);
 
 /* Keep the request in `event`, and send `question` to the director, even if that is this node. If
  * no answer arrives, the caller gets the same error as for a forwarded request. */

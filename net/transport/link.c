@@ -138,8 +138,16 @@ void link_remove(struct links *l, struct link *link)
 
 /* --- sending --- */
 
-void link_flush_scratch(struct links *l, const struct link *link, struct outbox *outbox)
+/* The driver has seen the output of earlier turns, and would have reported a congestion. */
+static size_t burst_bytes(const struct links *l, const struct link *link)
 {
+	return link->congested || link->burst_turn == l->turn_count ? link->burst_bytes : 0;
+}
+
+void link_flush_scratch(struct links *l, struct link *link, struct outbox *outbox)
+{
+	link->burst_bytes = burst_bytes(l, link) + l->scratch.len;
+	link->burst_turn = l->turn_count;
 	if (l->scratch.len > SCRATCH_RETAINED)
 		outbox_output(outbox, link->conn, outbox_adopt(outbox, &l->scratch));
 	else if (l->scratch.len > 0)
@@ -233,6 +241,28 @@ void links_send(struct links *l, uint64_t now_us, const struct effect *effect,
 	}
 	link_touch(l, link, now_us);
 	l->stats.frames_out++;
+}
+
+size_t links_queue_room(const struct links *l, const struct peer *to, enum link_purpose purpose)
+{
+	const size_t room = CHANNEL_QUEUE_MAX - CHANNEL_CONGESTED_BYTES;
+	const struct link *link = find_link(l, to, (uint8_t)purpose);
+	const size_t used = link ? burst_bytes(l, link) + link->pending_frames.len : 0;
+
+	return used < room ? room - used : 0;
+}
+
+void links_set_congested(struct links *l, uint64_t conn, bool congested)
+{
+	struct link *link = link_table_find_by_conn(&l->table, conn);
+
+	if (link)
+		link->congested = congested;
+}
+
+void links_end_turn(struct links *l)
+{
+	l->turn_count++;
 }
 
 void links_disconnect(struct links *l, const struct effect *effect, struct outbox *outbox)

@@ -112,6 +112,15 @@ void links_check(const struct links *l, const struct effect *effect, struct outb
 void links_trust_changed(struct links *l, uint64_t now_us, uint64_t wall_us, struct outbox *outbox);
 uint64_t links_deadline_us(const struct links *l);
 
+/* --- The driver's queue, whose overflow closes a link --- */
+
+/* The bytes that certainly fit in the queue of the link that a frame to this peer would use. */
+size_t links_queue_room(const struct links *l, const struct peer *to, enum link_purpose purpose);
+/* Handle an EVENT_CONGESTED. */
+void links_set_congested(struct links *l, uint64_t conn, bool congested);
+/* Call when the driver is about to execute the effects. */
+void links_end_turn(struct links *l);
+
 /* --- Relaying (link_relay.c). Not to be called from `deliver`, except the last two. --- */
 
 /* A relay closes a connection whose client has sent nothing for this long. */

@@ -21,6 +21,7 @@ struct links {
 	bool stepping, backing_off;
 	uint64_t now_us;
 	uint64_t wall_us;
+	uint64_t turn_count;
 	struct buffer scratch; /* output on its way to the outbox */
 	struct links_stats stats;
 	struct join_log join_log;
@@ -39,7 +40,7 @@ struct link *link_dial(struct links *l, uint64_t now_us, const struct peer *to, 
 void link_remove(struct links *l, struct link *link);
 void links_free_removed(struct links *l);
 /* Emit the scratch buffer as output on `link`, and clear it. */
-void link_flush_scratch(struct links *l, const struct link *link, struct outbox *outbox);
+void link_flush_scratch(struct links *l, struct link *link, struct outbox *outbox);
 /* Restart the idle timeout of a gossip link. */
 void link_touch(struct links *l, struct link *link, uint64_t now_us);
 /* When the first link of `list` times out; UINT64_MAX for never. */

@@ -52,6 +52,7 @@ struct link {
 	bool removed;              /* freed at the end of the step */
 	bool certificate_verified; /* the CA signed the certificate in the peer's hello */
 	bool certificate_outdated; /* ours has changed since the peer was sent it */
+	bool congested;            /* as the driver has last reported */
 	uint8_t enrolment_requests;
 	uint8_t purpose;
 	uint32_t uid;
@@ -63,6 +64,8 @@ struct link {
 	struct link *splice; /* on that scheduler: the link to which input is copied */
 	struct channel channel;
 	struct buffer pending_frames; /* encoded frames queued during the handshake */
+	size_t burst_bytes; /* the output that the driver may hold beyond CHANNEL_CONGESTED_BYTES */
+	uint64_t burst_turn; /* the last turn with output */
 };
 
 SLIST_HEAD(link_bucket, link);

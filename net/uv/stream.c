@@ -22,9 +22,6 @@
  * paused is not affected, because its kernel still acknowledges. */
 #define TCP_USER_TIMEOUT_MS 5000u
 #define INITIAL_BUCKETS     64u
-/* Above this much queued output, EVENT_CONGESTED makes bulk senders pause. An overflow would close
- * the connection for all its users. */
-#define HIGH_WATER_BYTES (CHANNEL_QUEUE_MAX / 4)
 
 struct write_request {
 	uv_write_t request;
@@ -331,8 +328,8 @@ void stream_dial_session(struct streams *s, uint64_t conn, struct bytes name)
 static void update_congestion(struct stream *stream, bool defer)
 {
 	size_t queued_bytes = uv_stream_get_write_queue_size(&stream->stream);
-	bool congested =
-		queued_bytes > (stream->congested ? HIGH_WATER_BYTES / 2 : HIGH_WATER_BYTES);
+	bool congested = queued_bytes > (stream->congested ? CHANNEL_CONGESTED_BYTES / 2
+							   : CHANNEL_CONGESTED_BYTES);
 
 	if (stream->state == STREAM_OPEN && congested != stream->congested)
 		toggle_congestion(stream, defer);
