@@ -123,8 +123,8 @@ struct director {
 	/* Counters only; director_stats() computes the gauges. */
 	struct director_stats stats;
 	struct job_stats job_stats;
-	uint64_t searched_count;     /* jobs, elements and workers that requests have examined */
-	uint64_t named_record_count; /* of the elements of the arrays that requests have named */
+	uint64_t searched_count; /* jobs, elements and workers that requests have examined */
+	uint64_t element_cost;   /* see arrays/element_cost.h */
 };
 
 /* Encode a message that is known to fit, and yield its bytes. They borrow the scratch buffer. */

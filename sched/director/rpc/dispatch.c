@@ -9,6 +9,7 @@
 #include "sched/auth/token_check.h"
 #include "sched/director/control/access/access_records.h"
 #include "sched/director/control/access/accounts.h"
+#include "sched/director/control/arrays/element_cost.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/reply.h"
 #include "sched/director/control/reply_lists.h"
@@ -20,9 +21,6 @@
 
 /* Bounds the time that a list spends on finding jobs, to some tens of milliseconds. */
 #define LIST_SEARCH_MAX 4000000u
-/* Likewise for the elements of arrays, which handlers walk through. Only a list that repeats an
- * array can reach this. */
-#define LIST_RECORDS_MAX JOBS_MAX
 
 static rpc_handler *const handlers[] = {
 	[RPC_SUBMIT] = rpc_handle_submit,
@@ -190,7 +188,7 @@ static void dispatch_list(struct director *d, const struct rpc_request *request,
 			  const struct reply_target *reply)
 {
 	const uint64_t search_limit = d->searched_count + LIST_SEARCH_MAX;
-	const uint64_t record_limit = d->named_record_count + LIST_RECORDS_MAX;
+	const uint64_t cost_before = d->element_cost;
 	struct rpc_request item = *request;
 	struct reply_target list_reply;
 	struct request_list list;
@@ -210,7 +208,7 @@ static void dispatch_list(struct director *d, const struct rpc_request *request,
 		const bool has_filled_batches =
 			d->batches.unsent_bytes > unsent_bytes && !txn_has_capacity(d);
 		const bool has_taken_long =
-			d->searched_count >= search_limit || d->named_record_count >= record_limit;
+			d->searched_count >= search_limit || element_cost_is_spent(d, cost_before);
 
 		if (has_filled_batches || has_taken_long || reply_lists_is_full(&list_reply))
 			break;

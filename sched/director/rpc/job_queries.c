@@ -2,6 +2,7 @@
 #include "core/base/must.h"
 #include "sched/api/job_columns.h"
 #include "sched/api/jobs.h"
+#include "sched/director/control/arrays/element_cost.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/job_lookup.h"
 #include "sched/director/control/jobs/job_watch.h"
@@ -107,6 +108,8 @@ void rpc_handle_job_show(struct director *d, const struct rpc_request *request,
 	} else {
 		listing_init_view(&listing, &job_detail_view, request, FRAME_MAX / 16 * 15);
 		job_rows_add(d, &listing, entry, &job, &reply->caller);
+		if (job_is_array(&job))
+			element_cost_add(d, entry, ELEMENT_COST_READ);
 	}
 	reply_listing(d, reply, &listing);
 }

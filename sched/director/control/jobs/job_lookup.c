@@ -7,6 +7,7 @@
 #include "core/base/bytes_ops.h"
 #include "core/base/text.h"
 #include "core/proto/rpc.h"
+#include "sched/director/control/arrays/element_cost.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/job_names.h"
 #include "sched/director/control/jobs/job_numbers.h"
@@ -412,12 +413,11 @@ struct job_entry *job_lookup_or_array(struct director *d, const char *text, uint
 {
 	uint32_t index = NO_ELEMENT;
 	struct job_entry *entry = find_reference(d, text, unstarted ? &index : NULL, reply);
-	const struct array_state *array = entry ? job_index_as_array(&d->jobs, entry) : NULL;
 
 	if (unstarted && index != NO_ELEMENT)
 		*unstarted = index;
-	else if (array)
-		d->named_record_count += array_state_count_records(array);
+	else if (entry)
+		element_cost_add(d, entry, ELEMENT_COST_WALK);
 	return entry;
 }
 

@@ -10,6 +10,7 @@
 #include "core/proto/rpc.h"
 #include "sched/auth/owner.h"
 #include "sched/director/control/arrays/arrays.h"
+#include "sched/director/control/arrays/element_cost.h"
 #include "sched/director/control/arrays/elements.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/queue/wait_reason.h"
@@ -96,10 +97,24 @@ static void set_reason(struct job_status *status, struct id job, const char *rea
 	memcpy(status->reason + len, advice, (size_t)advice_len + 1);
 }
 
+static bool reports_copies(const struct job_view *view, const struct waiter *waiter)
+{
+	return waiter->awaits_copy && view->job.spec.replicate && view->entry->ended;
+}
+
+static void add_status_cost(struct director *d, const struct job_view *view,
+			    const struct waiter *waiter)
+{
+	if (job_is_array(&view->job))
+		element_cost_add(d, view->entry,
+				 reports_copies(view, waiter) ? ELEMENT_COST_READ
+							      : ELEMENT_COST_WALK);
+}
+
 static struct replication awaited_copies(const struct director *d, const struct job_view *view,
 					 const struct waiter *waiter)
 {
-	if (!waiter->awaits_copy || !view->job.spec.replicate || !view->entry->ended)
+	if (!reports_copies(view, waiter))
 		return (struct replication){0};
 	return replication_describe(d, view->entry);
 }
@@ -114,6 +129,7 @@ static void send_status(struct director *d, const struct job_view *view,
 	struct job_status status = {.job = entry->id, .unknown = job_entry_is_unknown(entry)};
 	char text[REASON_TEXT_MAX];
 
+	add_status_cost(d, view, waiter);
 	status.state = job.state;
 	status.worker = job.worker;
 	status.step = job.step;
@@ -219,6 +235,8 @@ void job_watch_add(struct director *d, struct id job, const struct job_wait_requ
 	else if (would_crowd_out_others(d, reply) ||
 		 waiters_add(&d->job_watch->waiters, &waiter) != OK)
 		refuse_at_limit(d, reply);
+	else if (reports_copies(&view, &waiter)) /* the waits of a list end together */
+		add_status_cost(d, &view, &waiter);
 }
 
 void job_watch_notify(struct director *d, const struct job_entry *entry)
@@ -233,8 +251,9 @@ void job_watch_notify(struct director *d, const struct job_entry *entry)
 	if (!read_visible_job(d, entry->id, &view))
 		return;
 	const uint64_t cursor = current_cursor(d, view.entry, &view.job);
+	const uint64_t cost_before = d->element_cost;
 
-	for (uint32_t i = 0; i < WAITER_BATCH; i++) {
+	for (uint32_t i = 0; i < WAITER_BATCH && !element_cost_is_spent(d, cost_before); i++) {
 		waiter = waiters_take_changed(&d->job_watch->waiters, entry->id, cursor);
 		if (!waiter)
 			return;
@@ -256,15 +275,20 @@ static void end_wait(struct director *d, struct waiter *waiter)
 	free(waiter);
 }
 
-/* Ends the waits that have timed out, and those that hold up the answers in their list. */
+/* Ends the waits that have timed out, and those that hold up the answers in their list. Costly ones take
+ * several turns. */
 static void job_watch_turn(struct director *d)
 {
 	struct waiters *waiters = &d->job_watch->waiters;
+	const uint64_t cost_before = d->element_cost;
 	struct waiter *waiter;
 	uint64_t link;
 
-	while ((waiter = waiters_take_expired(waiters, d->now_us)))
+	while ((waiter = waiters_take_expired(waiters, d->now_us))) {
 		end_wait(d, waiter);
+		if (element_cost_is_spent(d, cost_before))
+			return;
+	}
 	while ((link = reply_lists_take_due(d)) != 0)
 		while ((waiter = waiters_take_link(waiters, link)))
 			end_wait(d, waiter);
