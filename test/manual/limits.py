@@ -99,6 +99,7 @@ LIMITS = {
         "Users of a login node": "LOGIN_USERS_MAX",
         "Revoked nodes": "REVOKED_NODES_MAX",
         "HTTPS request body": "HTTP_BODY_MAX, HTTP_LARGE_BODY_MAX",
+        "HTTPS bodies above 2 MiB at a time, per scheduler": "HTTP_LARGE_BODIES_MAX, HTTP_LARGE_BUDGET",
         "HTTPS connections per scheduler": "HTTP_CONNECTIONS_MAX",
         "Items in a page of the API": "API_PAGE_MAX",
         "Schedulers in `--address`": "REMOTE_ADDRESSES_MAX",
