@@ -57,6 +57,22 @@ static bool leaves_spare_descriptors(int fd)
 	       (rlim_t)fd + SPARE_DESCRIPTORS < limit.rlim_cur;
 }
 
+/* A job may leave a file that its owner cannot read. Only FUSE has no other way to sync it. */
+static int open_for_sync(struct pending_syncs *p, int parent, const char *path, mode_t mode)
+{
+	const int flags = O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC;
+	const int fd = openat(parent, path, flags);
+
+	if (fd >= 0 || errno != EACCES || !p->is_fuse ||
+	    fchmodat(parent, path, (mode & ALLPERMS) | S_IRUSR, 0) != 0)
+		return fd;
+	const int readable = openat(parent, path, flags);
+
+	if (fchmodat(parent, path, mode & ALLPERMS, 0) != 0 && p->error == 0)
+		p->error = errno;
+	return readable;
+}
+
 static bool add_file(struct pending_syncs *p, int parent, const char *path)
 {
 	struct stat st;
@@ -67,7 +83,7 @@ static bool add_file(struct pending_syncs *p, int parent, const char *path)
 		return true;
 	if (p->count == PENDING_SYNCS_MAX && !p->is_fuse)
 		return false;
-	const int fd = openat(parent, path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+	const int fd = open_for_sync(p, parent, path, st.st_mode);
 
 	if (fd < 0)
 		return false;
@@ -81,9 +97,15 @@ static bool add_file(struct pending_syncs *p, int parent, const char *path)
 	return true;
 }
 
+/* Whether all that is added from now on will be synced with its file system. */
+static bool is_covered(const struct pending_syncs *p)
+{
+	return p->needs_file_system && !p->is_fuse;
+}
+
 void pending_syncs_add(struct pending_syncs *p, int parent, const char *path)
 {
-	if (!p->needs_file_system && !add_file(p, parent, path))
+	if (!is_covered(p) && !add_file(p, parent, path))
 		p->needs_file_system = true;
 }
 
@@ -104,7 +126,7 @@ static void add_entry(struct pending_syncs *p, int parent, const char *name)
 void pending_syncs_add_tree(struct pending_syncs *p, int parent, const char *name)
 {
 	pending_syncs_add(p, parent, name);
-	if (p->needs_file_system)
+	if (is_covered(p))
 		return;
 	DIR *list = directory_list(parent, name);
 
@@ -112,12 +134,12 @@ void pending_syncs_add_tree(struct pending_syncs *p, int parent, const char *nam
 		p->needs_file_system = true;
 		return;
 	}
-	while (!p->needs_file_system) {
+	while (!is_covered(p)) {
 		errno = 0;
 		const struct dirent *entry = readdir(list);
 
 		if (!entry) {
-			p->needs_file_system = errno != 0;
+			p->needs_file_system |= errno != 0;
 			break;
 		}
 		if (strcmp(entry->d_name, ".") != 0 && strcmp(entry->d_name, "..") != 0)
@@ -132,10 +154,10 @@ void pending_syncs_add_with_ancestors(struct pending_syncs *p, int directory)
 	ino_t previous_inode = 0;
 	struct stat st;
 
-	for (size_t level = 0; level < PENDING_SYNCS_MAX && !p->needs_file_system; level++) {
+	for (size_t level = 0; level < PENDING_SYNCS_MAX && !is_covered(p); level++) {
 		if (fstatat(directory, path, &st, 0) != 0) {
 			/* This user has not created a directory that it cannot search. */
-			p->needs_file_system = errno != EACCES;
+			p->needs_file_system |= errno != EACCES;
 			return;
 		}
 		if (st.st_dev != p->device || st.st_ino == previous_inode || has_directory(p, &st))
@@ -166,7 +188,7 @@ static bool sync_all(struct pending_syncs *p)
 	}
 	if (!p->needs_file_system && p->count >= WRITEBACK_COUNT_MIN)
 		start_writeback(p);
-	for (size_t i = 0; (p->is_fuse || !p->needs_file_system) && i < p->count; i++) {
+	for (size_t i = 0; !is_covered(p) && i < p->count; i++) {
 		if (fsync(p->files[i].fd) == 0)
 			continue;
 		if (errno != EINVAL) /* some file systems sync no directories */
