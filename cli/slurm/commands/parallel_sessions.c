@@ -12,6 +12,9 @@
 #include "cli/slurm/strings.h"
 #include "core/os/process.h"
 
+/* A child exits with 0 or 1 as its tasks return, or with this before it has run any. */
+#define CHILD_UNCONNECTED 2
+
 struct sessions {
 	uint32_t count, share_count;
 	slurm_session_task *task;
@@ -38,12 +41,18 @@ static int run_share(const struct sessions *s, uint32_t share)
 	c->https_pid = 0; /* it is the parent's */
 	client_close(c);
 	*c = twin;
+	if (!client_reconnect(c,
+			      0)) { /* HTTPS needs a process, and our siblings may have the last */
+		client_close(c);
+		_exit(CHILD_UNCONNECTED);
+	}
 	const int code = run_share(s, share);
 
 	client_close(c);
 	_exit(code);
 }
 
+/* Returns 0, 1 or CHILD_UNCONNECTED. */
 static int await_child(pid_t child)
 {
 	const int status = process_wait(child);
@@ -51,7 +60,7 @@ static int await_child(pid_t child)
 	if (WIFSIGNALED(status))
 		return slurm_fail("some jobs may have been left out: a child process has died: %s",
 				  strsignal(WTERMSIG(status)));
-	return WEXITSTATUS(status) != 0;
+	return WEXITSTATUS(status);
 }
 
 int slurm_run_sessions(uint32_t count, slurm_session_task *task, void *context)
@@ -59,20 +68,23 @@ int slurm_run_sessions(uint32_t count, slurm_session_task *task, void *context)
 	const struct sessions s = {count, MIN(count, CLIENT_WINDOW), task, context};
 	const pid_t parent = getpid();
 	pid_t children[CLIENT_WINDOW] = {0};
-	int code = 0;
+	int outcomes[CLIENT_WINDOW] = {0};
 
+	if (count == 0)
+		return 0;
 	(void)signal(SIGCHLD, SIG_DFL); /* if it is ignored, a failure looks like a success */
 	for (uint32_t share = 1; share < s.share_count; share++) {
 		children[share] = fork();
 		if (children[share] == 0)
 			run_child(&s, share, parent);
 	}
-	/* The first share is ours, and so is any for which there was no process. */
-	for (uint32_t share = 0; share < s.share_count; share++)
-		if (children[share] <= 0)
-			code |= run_share(&s, share);
-	for (uint32_t share = 0; share < s.share_count; share++)
-		if (children[share] > 0)
-			code |= await_child(children[share]);
+	int code = run_share(&s, 0);
+
+	for (uint32_t share = 1; share < s.share_count; share++)
+		outcomes[share] =
+			children[share] > 0 ? await_child(children[share]) : CHILD_UNCONNECTED;
+	for (uint32_t share = 1; share < s.share_count; share++)
+		code |= outcomes[share] == CHILD_UNCONNECTED ? run_share(&s, share)
+							     : outcomes[share] != 0;
 	return code;
 }
