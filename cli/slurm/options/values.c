@@ -219,7 +219,8 @@ const char *slurm_date_text(uint64_t wall_us)
 /* --- Hosts --- */
 
 /* Append each of `names` followed by each number of `ranges`, such as `01-03,7`. */
-static bool expand_ranges(const struct words *names, const char *ranges, struct words *out)
+static bool expand_ranges(const struct words *names, const char *ranges, uint32_t count_max,
+			  struct words *out)
 {
 	const struct words items = words_split(ranges, ",");
 
@@ -232,7 +233,7 @@ static bool expand_ranges(const struct words *names, const char *ranges, struct 
 			    strlen(ends.items[0]) > 10 ||
 			    !slurm_parse_number(ends.items[0], &first) ||
 			    !slurm_parse_number(ends.items[ends.count - 1], &last) ||
-			    last < first || last - first >= WORKERS_MAX - out->count)
+			    last < first || last - first >= count_max - out->count)
 				return false;
 			for (uint64_t number = first; number <= last; number++)
 				words_add(out, slurm_printf("%s%0*" PRIu64, names->items[n],
@@ -242,7 +243,7 @@ static bool expand_ranges(const struct words *names, const char *ranges, struct 
 }
 
 /* Read one item of the list, and advance `text` past it. */
-static bool expand_host(const char **text, struct words *names)
+static bool expand_host(const char **text, uint32_t count_max, struct words *names)
 {
 	words_add(names, "");
 	for (;;) {
@@ -261,7 +262,7 @@ static bool expand_host(const char **text, struct words *names)
 		if (!end ||
 		    !expand_ranges(names,
 				   slurm_copy(bytes_of(*text + 1, (size_t)(end - *text - 1))),
-				   &longer))
+				   count_max, &longer))
 			return false;
 		*names = longer;
 		*text = end + 1;
@@ -273,7 +274,7 @@ static bool expand_list(const char *text, uint32_t count_max, struct words *out)
 	while (text && *(text += strspn(text, ", \n"))) {
 		struct words names = {0};
 
-		if (!expand_host(&text, &names) || out->count + names.count > count_max)
+		if (!expand_host(&text, count_max, &names) || out->count + names.count > count_max)
 			return false;
 		for (uint32_t i = 0; i < names.count; i++)
 			words_add(out, names.items[i]);
