@@ -65,7 +65,7 @@ struct results_entry {
 
 struct tree_file {
 	const char *name; /* a relative path that stays below its directory */
-	struct id hash;
+	struct id hash;   /* id_none for an empty directory */
 };
 
 MUST_USE enum err tree_files_add(struct buffer *list, const struct tree_file *file);

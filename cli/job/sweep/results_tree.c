@@ -100,6 +100,47 @@ static void remove_empty_parents(int base, const char *root, const char *name)
 	}
 }
 
+/* --- Empty directories, which several rows may share --- */
+
+static bool is_directory(const struct tree_file *file)
+{
+	return id_is_none(file->hash);
+}
+
+static bool is_empty_directory(int parent, const char *path)
+{
+	DIR *list = directory_list(parent, path);
+	const struct dirent *entry;
+
+	if (!list)
+		return false;
+	do
+		entry = readdir(list);
+	while (entry && (strcmp(entry->d_name, ".") == 0 || strcmp(entry->d_name, "..") == 0));
+	closedir(list);
+	return !entry;
+}
+
+/* Sets errno on failure. */
+static bool move_directory_to_tree(int base, const char *root, const char *name)
+{
+	AUTO_FD parent = open_parent(base, TREE, name, owned_open_directory);
+	AUTO_FD directory = parent >= 0 ? owned_open_directory(parent, basename(name)) : -1;
+
+	if (directory < 0)
+		return false;
+	return unlinkat(base, results_path(root, name).s, AT_REMOVEDIR) == 0 || errno == ENOENT;
+}
+
+/* It stays if anything has been put into it. */
+static void remove_directory_from_tree(int base, const char *name)
+{
+	AUTO_FD parent = open_parent(base, TREE, name, directory_open);
+
+	if (parent >= 0 && unlinkat(parent, basename(name), AT_REMOVEDIR) == 0)
+		remove_empty_parents(base, TREE, name);
+}
+
 /* --- Recording --- */
 
 /* The number of the stream that has this file, or NULL. */
@@ -126,13 +167,13 @@ int results_tree_record(const struct results_directory *d, struct results_entry 
 
 		if (fstatat(d->fd, path.s, &st, AT_SYMLINK_NOFOLLOW) != 0)
 			return fail_on(d, "read", name);
-		if (S_ISDIR(st.st_mode))
+		if (S_ISDIR(st.st_mode) && !is_empty_directory(d->fd, path.s))
 			continue;
 		if (output && st.st_size == 0 && unlinkat(d->fd, path.s, 0) == 0)
 			*output = 0;
 		else if (output)
 			buffer_must_append(&outputs, bytes_of(name, strlen(name) + 1));
-		else if (!hash_file(d->fd, path.s, &file.hash))
+		else if (!S_ISDIR(st.st_mode) && !hash_file(d->fd, path.s, &file.hash))
 			return fail_on(d, "read", name);
 		else if (tree_files_add(tree_files, &file) != OK)
 			return fail(EXIT_ERROR, "the table of results is too large");
@@ -170,14 +211,23 @@ static bool drop_if_delivered(const struct results_directory *d, const struct re
 	return is_delivered && unlinkat(d->fd, results_path(entry->name, file->name).s, 0) == 0;
 }
 
+/* Sets errno on failure. */
+static bool move_to_tree(const struct results_directory *d, const struct results_entry *entry,
+			 const struct tree_file *file)
+{
+	if (is_directory(file))
+		return move_directory_to_tree(d->fd, entry->name, file->name);
+	return move_file(d->fd, entry->name, TREE, file->name) ||
+	       (errno == EEXIST && drop_if_delivered(d, entry, file));
+}
+
 static int deliver_file(struct results_directory *d, const struct results_entry *entry,
 			const struct tree_file *file)
 {
 	const char *name = file->name;
 	const bool is_reserved = text_has_prefix(name, RESULTS_TREE_STATE);
 
-	if (!is_reserved && (move_file(d->fd, entry->name, TREE, name) ||
-			     (errno == EEXIST && drop_if_delivered(d, entry, file)))) {
+	if (!is_reserved && move_to_tree(d, entry, file)) {
 		remove_empty_parents(d->fd, entry->name, name);
 		return EXIT_OK;
 	}
@@ -226,10 +276,15 @@ int results_tree_deliver(struct results_directory *d, struct bytes entries)
 			continue;
 		const bool has_directory = name_exists_at(d->fd, entry.name);
 
-		while (code == EXIT_OK && tree_files_next(&entry.tree_files, &file))
-			if (claim_name(d, &rows_by_name, file.name, entry.index) && has_directory &&
-			    is_waiting(d, &entry, file.name))
+		while (code == EXIT_OK && tree_files_next(&entry.tree_files, &file)) {
+			/* A directory may have left the tree with another row that had it too. */
+			const bool is_due = is_directory(&file) ||
+					    (claim_name(d, &rows_by_name, file.name, entry.index) &&
+					     has_directory && is_waiting(d, &entry, file.name));
+
+			if (is_due)
 				code = deliver_file(d, &entry, &file);
+		}
 	}
 	id_map_fini(&rows_by_name);
 	return code;
@@ -270,6 +325,10 @@ int results_tree_withdraw(const struct results_directory *d, const struct result
 		if ((is_waiting(d, entry, file.name) && !is_linked) ||
 		    !name_exists_at(d->fd, path.s))
 			continue;
+		if (is_directory(&file)) {
+			remove_directory_from_tree(d->fd, file.name);
+			continue;
+		}
 		const bool is_unchanged =
 			hash_file(d->fd, path.s, &hash) && id_equal(hash, file.hash);
 
@@ -292,7 +351,7 @@ bool results_tree_list_delivered(const struct results_directory *d, struct bytes
 
 	for (struct results_entry entry; results_index_next(&entries, &entry);)
 		for (struct tree_file file; tree_files_next(&entry.tree_files, &file);)
-			if (!is_waiting(d, &entry, file.name))
+			if (!is_directory(&file) && !is_waiting(d, &entry, file.name))
 				has_any |= id_map_add(out, key_of(file.name), entry.index) == OK;
 	return has_any;
 }
