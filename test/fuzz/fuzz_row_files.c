@@ -55,9 +55,10 @@ static void read_line(struct bytes line)
 /* What the tables copy as it is must be JSON. Jansson refuses a number that no double holds. */
 static void read_metrics(struct bytes text)
 {
-	struct metrics_source sources[] = {
-		{"a", BUFFER_INIT(SIZE_MAX), BUFFER_INIT(SIZE_MAX), BUFFER_INIT(SIZE_MAX)},
-		{"b", BUFFER_INIT(SIZE_MAX), BUFFER_INIT(SIZE_MAX), BUFFER_INIT(SIZE_MAX)}};
+	struct metrics_source sources[] = {{"a", BUFFER_INIT(SIZE_MAX), BUFFER_INIT(SIZE_MAX),
+					    BUFFER_INIT(SIZE_MAX), BUFFER_INIT(SIZE_MAX)},
+					   {"b", BUFFER_INIT(SIZE_MAX), BUFFER_INIT(SIZE_MAX),
+					    BUFFER_INIT(SIZE_MAX), BUFFER_INIT(SIZE_MAX)}};
 	AUTO_BUFFER merged = BUFFER_INIT(SIZE_MAX);
 	struct metric metric;
 	json_error_t error;
@@ -68,8 +69,9 @@ static void read_metrics(struct bytes text)
 		.row = {.names = {BYTES("a")}, .values = {BYTES(".")}, .count = 1}};
 	const struct bytes path = bytes_split(bytes_before(text, '\0'), '\n', &downloads.patterns);
 
-	metric_label_of_file(&downloads, path, &sources[0].label, &sources[0].generic_label);
+	metric_label_of_file(&downloads, path, &sources[0]);
 	metrics_merge(sources, 2, &merged);
+	buffer_fini(&sources[0].pattern);
 	buffer_fini(&sources[0].label);
 	buffer_fini(&sources[0].generic_label);
 	for (struct metric_list list = {.rest = buffer_bytes(&merged)};

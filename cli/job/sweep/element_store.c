@@ -255,6 +255,10 @@ static int store_metrics(const struct element_store *store, const struct element
 	if (code == EXIT_OK)
 		code = metric_log_append(store->directory, buffer_bytes(&list), &entry->metrics);
 	entry->has_metrics = code == EXIT_OK;
+	buffer_clear(&copy->storage->download_paths);
+	if (metrics_next_file(&(struct metric_list){.rest = buffer_bytes(&list)}))
+		buffer_must_append(&copy->storage->download_paths, store->download_paths);
+	entry->download_paths = buffer_bytes(&copy->storage->download_paths);
 	return code;
 }
 
@@ -288,7 +292,7 @@ static int copy_element(struct element_store *store, struct element_copy *copy)
 	const bool is_added = code == EXIT_OK;
 
 	entry->metrics = (struct metrics_place){0};
-	entry->tree_files = BYTES("");
+	entry->tree_files = entry->download_paths = BYTES("");
 	entry->has_metrics = false;
 	entry->stored_attempt = entry->stdout_name = entry->stderr_name = 0;
 	entry->receipt = 0;

@@ -19,7 +19,7 @@ struct element_store {
 
 /* What a new entry borrows. */
 struct entry_storage {
-	struct buffer contents, tree_files;
+	struct buffer contents, tree_files, download_paths;
 };
 
 /* One element of a batch. The caller sets the first four members, and leaves the rest zero. */

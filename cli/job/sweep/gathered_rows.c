@@ -28,6 +28,7 @@ void gathered_rows_fini(struct gathered_rows *rows)
 		result_lines_fini(&row->lines);
 		buffer_fini(&row->storage.contents);
 		buffer_fini(&row->storage.tree_files);
+		buffer_fini(&row->storage.download_paths);
 	}
 	free(rows->items);
 	if (rows->header_line.len > 0)
@@ -43,9 +44,10 @@ void gathered_rows_add(struct gathered_rows *rows, const struct job_array *range
 	const uint32_t index =
 		rows->count == 0 ? range->first
 				 : job_array_next(range, rows->items[rows->count - 1].entry.index);
-	struct gathered_row row = {
-		.entry.index = index,
-		.storage = {BUFFER_INIT(RESULTS_INDEX_MAX), BUFFER_INIT(RESULTS_INDEX_MAX)}};
+	struct gathered_row row = {.entry.index = index,
+				   .storage = {BUFFER_INIT(RESULTS_INDEX_MAX),
+					       BUFFER_INIT(RESULTS_INDEX_MAX),
+					       BUFFER_INIT(RESULTS_INDEX_MAX)}};
 	struct results_entry entry;
 
 	for (struct bytes rest = rows->unvisited;

@@ -20,25 +20,44 @@
 
 /* --- Names --- */
 
+/* Values share a column only if they have the same identity, whatever their names are. */
 struct column_identity {
 	struct bytes label, key;
-	bool is_of_file;
+	bool is_pattern;
 	struct id hash;
 };
 
 static struct column_identity identify(const struct metric_columns *columns,
-				       struct metric_file file, struct bytes name)
+				       struct metric_file file, struct bytes key)
 {
-	struct column_identity column = {.key = name, .is_of_file = file.label.len > 0};
+	const bool is_pattern = metric_files_need_pattern(&columns->files, file);
+	const struct bytes label =
+		is_pattern ? file.pattern : metric_files_label(&columns->files, file);
 
-	if (column.is_of_file) {
-		(void)bytes_strip_prefix(&column.key, file.label);
-		(void)bytes_strip_prefix(&column.key, BYTES(":"));
-		column.label = metric_files_label(&columns->files, file);
+	return (struct column_identity){label, key, is_pattern,
+					results_values_hash((struct bytes[]){key, label}, 2)};
+}
+
+/* Replaces the content of `out`. */
+static void write_name(struct column_identity column, struct buffer *out)
+{
+	buffer_clear(out);
+	for (size_t i = 0; i < column.label.len; i++) /* a placeholder's name has no braces */
+		if (!column.is_pattern || !strchr("{}", column.label.data[i]))
+			buffer_must_append(out, bytes_of(column.label.data + i, 1));
+	if (column.label.len > 0)
+		buffer_must_append(out, BYTES(":"));
+	else if (column.key.len > 0 && memchr(column.key.data, ':', column.key.len))
+		buffer_must_append(out, BYTES(CLASH_PREFIX)); /* it could be a file's LABEL:KEY */
+	for (size_t i = 0; i < column.key.len; i++) {
+		struct bytes character = bytes_of(column.key.data + i, 1);
+
+		if (bytes_equal(character, BYTES(METRIC_NESTED)))
+			character = BYTES(".");
+		else if (bytes_equal(character, BYTES(METRIC_REPEATED)))
+			character = BYTES("~");
+		buffer_must_append(out, character);
 	}
-	column.hash = results_values_hash((struct bytes[]){column.key, column.label},
-					  column.is_of_file ? 2 : 1);
-	return column;
 }
 
 static void add_name(struct metric_columns *columns, struct bytes name)
@@ -65,11 +84,7 @@ static void add_column(struct metric_columns *columns, struct column_identity co
 
 	if (id_map_find(&columns->positions, column.hash) != ID_MAP_NONE)
 		return;
-	if (column.is_of_file) {
-		buffer_must_append(&name, column.label);
-		buffer_must_append(&name, BYTES(":"));
-	}
-	buffer_must_append(&name, column.key);
+	write_name(column, &name);
 	if (!has_room_for(columns, buffer_bytes(&name))) {
 		columns->has_others = true;
 		return;
@@ -206,6 +221,28 @@ static void add_member(struct buffer *json, struct bytes name, struct metric met
 				   metric.kind == METRIC_ABSENT ? BYTES("null") : metric.text);
 }
 
+/* `taken` has the names in `others`. */
+static void add_other(struct buffer *others, struct id_map *taken, struct column_identity column,
+		      struct metric metric)
+{
+	AUTO_BUFFER own_name = BUFFER_INIT(SIZE_MAX);
+	AUTO_BUFFER name = BUFFER_INIT(SIZE_MAX);
+	size_t prefixes_len = 0;
+
+	write_name(column, &own_name);
+	for (;;) {
+		buffer_must_append(&name, buffer_bytes(&own_name));
+		const struct bytes text = buffer_bytes(&name);
+
+		if (id_map_add(taken, results_values_hash(&text, 1), 0) != ERR_EXISTS)
+			break;
+		name.len = prefixes_len;
+		buffer_must_append(&name, BYTES(CLASH_PREFIX));
+		prefixes_len = name.len;
+	}
+	add_member(others, buffer_bytes(&name), metric);
+}
+
 void metric_columns_extend_header(const struct metric_columns *columns, struct result_lines *tables)
 {
 	if (columns->count == 0)
@@ -224,18 +261,22 @@ void metric_columns_extend_row(const struct metric_columns *columns, struct metr
 {
 	AUTO_BUFFER others = BUFFER_INIT(SIZE_MAX);
 	struct metric metric;
+	struct id_map other_names;
 	uint32_t position;
 
 	if (columns->count == 0)
 		return;
 	struct metric *cells = must_calloc(columns->count, sizeof(*cells));
 
+	id_map_init(&other_names, METRIC_NAMES_MAX);
 	while (metric_columns_next(columns, &list, &metric, &position)) {
 		if (position == ID_MAP_NONE)
-			add_member(&others, metric.name, metric);
+			add_other(&others, &other_names, identify(columns, list.file, metric.name),
+				  metric);
 		else
 			cells[position] = metric;
 	}
+	id_map_fini(&other_names);
 	if (columns->has_others && others.len > 0) {
 		buffer_must_append(&others, BYTES("}"));
 		cells[columns->count - 1] =

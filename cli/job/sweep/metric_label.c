@@ -7,7 +7,8 @@
 #include "core/base/bytes_ops.h"
 
 #define SEPARATORS    "/._-"
-#define DEFAULT_LABEL "json" /* if nothing is left of the path */
+#define GAP           bytes_of("", 1) /* marks where something is left out; no path has a NUL */
+#define DEFAULT_LABEL "json"          /* if nothing is left of the path */
 
 static bool take_text(struct bytes *path, struct bytes text, struct buffer *kept)
 {
@@ -15,7 +16,8 @@ static bool take_text(struct bytes *path, struct bytes text, struct buffer *kept
 	return bytes_strip_prefix(path, text);
 }
 
-/* Consumes what `pattern`, which has no wildcards, gives for the row. Appends all but the values. */
+/* Consumes what `pattern`, which has no wildcards, gives for the row. Appends that, with the column's name between
+ * two gaps in place of each value. */
 static bool take_expanded(struct bytes *path, struct bytes pattern, const struct columns *row,
 			  struct buffer *kept)
 {
@@ -26,8 +28,13 @@ static bool take_expanded(struct bytes *path, struct bytes pattern, const struct
 			return false;
 		struct bytes value = row->values[column];
 
-		if (bytes_equal(value, BYTES(".")) && bytes_strip_prefix(&pattern, BYTES("/")))
+		buffer_must_append(kept, GAP);
+		buffer_must_append(kept, name);
+		buffer_must_append(kept, GAP);
+		if (bytes_equal(value, BYTES(".")) && bytes_strip_prefix(&pattern, BYTES("/"))) {
+			buffer_must_append(kept, BYTES("/"));
 			continue;
+		}
 		(void)bytes_strip_prefix(&value, BYTES("./"));
 		if (!bytes_strip_prefix(path, value))
 			return false;
@@ -74,13 +81,30 @@ static bool remove_values(struct bytes path, struct bytes pattern, const struct 
 	return false;
 }
 
+/* A gap takes the separators on both sides with it. Between two words, the first of them stays. */
 static void write_label(struct bytes text, struct buffer *out)
 {
-	text = bytes_trim(text, SEPARATORS);
-	for (size_t i = 0; i < text.len; i++) /* a value leaves the separators on both sides */
-		if (i == 0 || !strchr(SEPARATORS, text.data[i]) ||
-		    !strchr(SEPARATORS, text.data[i - 1]))
-			buffer_must_append(out, bytes_of(text.data + i, 1));
+	struct bytes separator = BYTES("");
+
+	buffer_clear(out);
+	for (bool is_first = true; text.len > 0; is_first = false) {
+		const bool has_gap_after = memchr(text.data, '\0', text.len);
+		const struct bytes part = bytes_split(text, '\0', &text);
+		size_t start = 0, end = part.len;
+
+		while (!is_first && start < end && strchr(SEPARATORS, part.data[start]))
+			start++;
+		while (has_gap_after && start < end && strchr(SEPARATORS, part.data[end - 1]))
+			end--;
+		if (separator.len == 0 && start > 0)
+			separator = bytes_of(part.data, 1);
+		if (start == end)
+			continue;
+		if (out->len > 0)
+			buffer_must_append(out, separator);
+		buffer_must_append(out, bytes_of(part.data + start, end - start));
+		separator = bytes_of(part.data + end, end < part.len ? 1 : 0);
+	}
 	if (out->len == 0)
 		buffer_must_append(out, BYTES(DEFAULT_LABEL));
 }
@@ -131,16 +155,38 @@ static void write_generic_label(struct bytes label, const struct columns *row, s
 
 	for (size_t i = 0; i < label.len;) {
 		const size_t value_len = measure_value(label, i, row);
+		const bool stays = value_len == 0 && !isdigit(label.data[i]);
 
-		if (value_len == 0 && !isdigit(label.data[i]))
-			buffer_must_append(&kept, bytes_of(label.data + i, 1));
+		buffer_must_append(&kept, stays ? bytes_of(label.data + i, 1) : GAP);
 		i += value_len > 0 ? value_len : 1;
 	}
 	write_label(buffer_bytes(&kept), out);
 }
 
+/* `text` is as take_expanded() appends it. */
+static void write_label_and_pattern(struct bytes text, struct metrics_source *out)
+{
+	AUTO_BUFFER without_columns = BUFFER_INIT(SIZE_MAX);
+
+	buffer_clear(&out->pattern);
+	while (text.len > 0) {
+		const struct bytes part = bytes_split(text, '\0', &text);
+		const struct bytes column = bytes_split(text, '\0', &text);
+
+		buffer_must_append(&without_columns, part);
+		buffer_must_append(&out->pattern, part);
+		if (column.len == 0)
+			continue;
+		buffer_must_append(&without_columns, GAP);
+		buffer_must_append(&out->pattern, BYTES("{"));
+		buffer_must_append(&out->pattern, column);
+		buffer_must_append(&out->pattern, BYTES("}"));
+	}
+	write_label(buffer_bytes(&without_columns), &out->label);
+}
+
 void metric_label_of_file(const struct row_download_paths *downloads, struct bytes path,
-			  struct buffer *label, struct buffer *generic_label)
+			  struct metrics_source *out)
 {
 	AUTO_BUFFER kept = BUFFER_INIT(SIZE_MAX);
 	const size_t suffix_len = strlen(METRIC_FILE_SUFFIX);
@@ -158,9 +204,9 @@ void metric_label_of_file(const struct row_download_paths *downloads, struct byt
 	if (text.len >= suffix_len &&
 	    memcmp(text.data + text.len - suffix_len, METRIC_FILE_SUFFIX, suffix_len) == 0)
 		text.len -= suffix_len;
-	buffer_clear(label);
-	buffer_clear(generic_label);
-	write_label(text, label);
+	write_label_and_pattern(text, out);
+	buffer_clear(&out->generic_label);
 	if (!is_named_in_full(downloads, path))
-		write_generic_label(buffer_bytes(label), &downloads->row, generic_label);
+		write_generic_label(buffer_bytes(&out->label), &downloads->row,
+				    &out->generic_label);
 }

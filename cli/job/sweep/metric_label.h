@@ -4,9 +4,13 @@
  * download path. It does not depend on the row's other files. What a wildcard matches stays in it.
  *
  * The generic label also lacks the row's values elsewhere, and all digits. A file that a download path names
- * in full has none. metric_files.h chooses between the two. */
+ * in full has none.
+ *
+ * The pattern has `{COLUMN}` for each value that the label lacks, so it differs for files that have one label.
+ * metric_files.h chooses between the three. */
 #pragma once
 
+#include "cli/job/sweep/metrics.h"
 #include "sched/job/arrays/columns.h"
 
 #define METRIC_FILE_SUFFIX ".json"
@@ -18,6 +22,6 @@ struct row_download_paths {
 	struct columns row;
 };
 
-/* Replaces the content of both buffers, and never leaves `label` empty. */
+/* Replaces the labels and the pattern of `out`, and never leaves its label empty. */
 void metric_label_of_file(const struct row_download_paths *downloads, struct bytes path,
-			  struct buffer *label, struct buffer *generic_label);
+			  struct metrics_source *out);

@@ -12,18 +12,10 @@
 
 #define OPEN_FLAGS (O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC)
 
-static int fail_on(const struct results_directory *d, const char *verb)
+static int fail_to_write(const struct results_directory *d)
 {
-	return fail(EXIT_ERROR, "cannot %s %s/" METRIC_LOG_FILE ": %s", verb, d->path,
+	return fail(EXIT_ERROR, "cannot write %s/" METRIC_LOG_FILE ": %s", d->path,
 		    strerror(errno));
-}
-
-static int fail_damaged(const struct results_directory *d)
-{
-	return fail(EXIT_ERROR,
-		    "%s/" METRIC_LOG_FILE
-		    " is missing or damaged; restore it, or give --results a new directory",
-		    d->path);
 }
 
 static int open_to_write(const struct results_directory *d)
@@ -43,40 +35,40 @@ int metric_log_append(struct results_directory *d, struct bytes list, struct met
 
 	if (end < 0 || !fd_write_all(fd, list)) {
 		fd_close(fd);
-		return fail_on(d, "write");
+		return fail_to_write(d);
 	}
 	if (close(fd) != 0) /* NFS reports a full disk here */
-		return fail_on(d, "write");
+		return fail_to_write(d);
 	d->has_unsynced_metrics = true;
 	*out = (struct metrics_place){(uint64_t)end, list.len, results_values_hash(&list, 1)};
 	return EXIT_OK;
 }
 
-int metric_log_read(const struct results_directory *d, int *fd, struct metrics_place place,
-		    struct buffer *out)
+bool metric_log_is_same_list(struct metrics_place place, struct bytes list)
+{
+	return id_equal(results_values_hash(&list, 1), place.hash);
+}
+
+bool metric_log_read(const struct results_directory *d, int *fd, struct metrics_place place,
+		     struct buffer *out)
 {
 	struct stat st;
 
 	buffer_clear(out);
 	if (place.size == 0)
-		return EXIT_OK;
+		return true;
 	if (*fd < 0)
 		*fd = openat(d->fd, METRIC_LOG_FILE, O_RDONLY | OPEN_FLAGS);
-	if (*fd < 0 || fstat(*fd, &st) != 0)
-		return errno == ENOENT ? fail_damaged(d) : fail_on(d, "read");
-	if (place.size > (uint64_t)st.st_size)
-		return fail_damaged(d);
-	if (!buffer_reserve(out, place.size))
-		return fail(EXIT_ERROR, "out of memory");
+	if (*fd < 0 || fstat(*fd, &st) != 0 || place.size > (uint64_t)st.st_size ||
+	    !buffer_reserve(out, place.size))
+		return false;
 	const ssize_t len =
 		TEMP_FAILURE_RETRY(pread(*fd, out->data, place.size, (off_t)place.offset));
 
 	if (len < 0)
-		return fail_on(d, "read");
+		return false;
 	out->len = (size_t)len;
-	const struct bytes list = buffer_bytes(out);
-
-	return id_equal(results_values_hash(&list, 1), place.hash) ? EXIT_OK : fail_damaged(d);
+	return metric_log_is_same_list(place, buffer_bytes(out));
 }
 
 void metric_log_delete_if_unused(const struct results_directory *d, struct bytes entries)

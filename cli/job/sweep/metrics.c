@@ -30,8 +30,11 @@ static bool take_item(struct metric_list *list, struct metric *out)
 		return false;
 	out->kind = value.data[0];
 	out->text = bytes_of(value.data + 1, value.len - 1);
-	if (out->kind == METRIC_FILE)
-		list->file = (struct metric_file){out->name, out->text};
+	if (out->kind == METRIC_FILE) {
+		const struct bytes pattern = bytes_split(list->rest, '\0', &list->rest);
+
+		list->file = (struct metric_file){out->name, out->text, pattern};
+	}
 	return true;
 }
 
@@ -265,7 +268,7 @@ static bool read_members(struct reader *r, uint32_t depth)
 	if (take(&r->rest, "}"))
 		return true;
 	if (depth > 0)
-		buffer_must_append(r->name, BYTES("."));
+		buffer_must_append(r->name, BYTES(METRIC_NESTED));
 	const size_t prefix_len = r->name->len;
 
 	do {
@@ -324,10 +327,15 @@ static struct bytes find_last_object(struct bytes text, bool is_cut)
 	return BYTES("");
 }
 
+static bool is_one_line(struct bytes text)
+{
+	return text.len > 0 && !memchr(text.data, '\n', text.len) &&
+	       !memchr(text.data, '\r', text.len);
+}
+
 static bool is_one_value(struct bytes line)
 {
-	return line.len > 0 && text_is_utf8(line) && !memchr(line.data, '\n', line.len) &&
-	       !memchr(line.data, '\r', line.len) && !memchr(line.data, '\0', line.len);
+	return is_one_line(line) && text_is_utf8(line) && !memchr(line.data, '\0', line.len);
 }
 
 /* An earlier object never stands in for a last one that is invalid, as it may be of another epoch. */
@@ -353,57 +361,62 @@ bool metrics_read_output(struct bytes text, struct buffer *out)
 		return read_object(last, true, out);
 	const bool ends_like_object = content.len > 0 && content.data[content.len - 1] == '}';
 
-	return !(is_cut && ends_like_object);
+	return !(is_cut && (ends_like_object || is_one_line(content)));
 }
 
 /* --- Several sources --- */
 
-struct row_names {
-	struct id_map taken;
-	uint32_t repeat_count;
-};
-
-static void make_unique(struct row_names *names, struct buffer *name)
+/* Counts this use of the name, and returns how many came before. */
+static uint32_t count_use(struct id_map *uses, struct bytes name)
 {
-	const size_t len = name->len;
+	const struct id key = results_values_hash(&name, 1);
+	const uint32_t stored = id_map_remove(uses, key);
+	const uint32_t earlier = stored == ID_MAP_NONE ? 0 : stored;
+
+	must_ok(id_map_add(uses, key, earlier + 1));
+	return earlier;
+}
+
+static void append_numbering_repeats(struct buffer *out, struct metric_list list)
+{
+	AUTO_BUFFER name = BUFFER_INIT(SIZE_MAX);
+	struct id_map uses;
 	char suffix[16];
 
-	for (;;) {
-		const struct bytes text = buffer_bytes(name);
+	id_map_init(&uses, METRIC_NAMES_MAX);
+	for (struct metric metric; metrics_next(&list, &metric);) {
+		const uint32_t earlier = count_use(&uses, metric.name);
 
-		if (id_map_add(&names->taken, results_values_hash(&text, 1), 0) != ERR_EXISTS)
-			return;
-		snprintf(suffix, sizeof(suffix), "~%u", ++names->repeat_count);
-		name->len = len;
-		buffer_must_append(name, bytes_str(suffix));
+		if (earlier > 0) {
+			snprintf(suffix, sizeof(suffix), METRIC_REPEATED "%u", earlier);
+			buffer_clear(&name);
+			buffer_must_append(&name, metric.name);
+			buffer_must_append(&name, bytes_str(suffix));
+			metric.name = buffer_bytes(&name);
+		}
+		append_metric(out, metric);
 	}
+	id_map_fini(&uses);
+}
+
+static void append_file(struct buffer *out, const struct metrics_source *source)
+{
+	append_metric(out, (struct metric){buffer_bytes(&source->label),
+					   buffer_bytes(&source->generic_label), METRIC_FILE});
+	buffer_must_append(out, buffer_bytes(&source->pattern));
+	buffer_must_append(out, END_OF_TEXT);
 }
 
 void metrics_merge(const struct metrics_source *sources, uint32_t count, struct buffer *out)
 {
-	AUTO_BUFFER name = BUFFER_INIT(SIZE_MAX);
-	struct row_names names = {0};
-
-	id_map_init(&names.taken, METRIC_NAMES_MAX);
 	buffer_clear(out);
 	for (uint32_t i = 0; i < count; i++) {
-		const struct bytes label = buffer_bytes(&sources[i].label);
-		struct metric_list list = {.rest = buffer_bytes(&sources[i].metrics)};
+		const struct metrics_source *source = &sources[i];
+		const bool is_output_after_file = out->len > 0 && source->metrics.len > 0;
 
-		if (label.len > 0 || out->len > 0)
-			append_metric(out, (struct metric){label,
-							   buffer_bytes(&sources[i].generic_label),
-							   METRIC_FILE});
-		for (struct metric metric; metrics_next(&list, &metric);) {
-			buffer_clear(&name);
-			buffer_must_append(&name, label);
-			if (label.len > 0)
-				buffer_must_append(&name, BYTES(":"));
-			buffer_must_append(&name, metric.name);
-			make_unique(&names, &name);
-			metric.name = buffer_bytes(&name);
-			append_metric(out, metric);
-		}
+		if (source->label.len > 0 || is_output_after_file)
+			append_file(out, source);
+		append_numbering_repeats(
+			out, (struct metric_list){.rest = buffer_bytes(&source->metrics)});
 	}
-	id_map_fini(&names.taken);
 }

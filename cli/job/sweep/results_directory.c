@@ -610,27 +610,52 @@ static int fill_tables(const struct results_directory *d, struct bytes entries,
 		if (code == EXIT_OK && lines.csv.len + lines.json.len >= TABLE_CHUNK_SIZE)
 			code = write_lines(&lines, csv, json);
 	}
+	if (code == EXIT_OK)
+		code = metric_reader_check_complete(&metrics);
 	metric_reader_close(&metrics);
 	return code == EXIT_OK ? write_lines(&lines, csv, json) : code;
+}
+
+static int check_exact_table(const struct results_directory *d)
+{
+	struct stat st;
+
+	if (fstatat(d->fd, RESULTS_EXACT_TABLE, &st, AT_SYMLINK_NOFOLLOW) != 0 ||
+	    !S_ISDIR(st.st_mode))
+		return EXIT_OK;
+	return fail(EXIT_ERROR,
+		    "cannot write %s/" RESULTS_EXACT_TABLE
+		    ", which is a directory; move it away or, if it is a row's, give "
+		    "--results a new directory",
+		    d->path);
+}
+
+int results_directory_check_tables(const struct results_directory *d, struct bytes entries)
+{
+	AUTO_TABLE_INPUTS names = {0};
+	struct metric_reader metrics;
+
+	(void)results_table_read_header(d->header.line, &names);
+	int code =
+		metric_reader_open(&metrics, d, entries, &names.columns, (struct metric_filter){0});
+
+	if (code == EXIT_OK)
+		code = metric_reader_check_complete(&metrics);
+	metric_reader_close(&metrics);
+	return code == EXIT_OK ? check_exact_table(d) : code;
 }
 
 /* In an older results directory, a user's file or an element's directory could have that name. */
 static int claim_exact_table(struct results_directory *d)
 {
-	struct stat st;
-
 	if (d->header.has_exact_table)
 		return EXIT_OK;
-	const bool is_taken = fstatat(d->fd, RESULTS_EXACT_TABLE, &st, AT_SYMLINK_NOFOLLOW) == 0;
+	const int code = check_exact_table(d);
 
-	if (is_taken && S_ISDIR(st.st_mode))
-		return fail(EXIT_ERROR,
-			    "cannot write %s/" RESULTS_EXACT_TABLE
-			    ", which is a directory; move it away or, if it is a row's, give "
-			    "--results a new directory",
-			    d->path);
+	if (code != EXIT_OK)
+		return code;
 	d->header.has_exact_table = true;
-	if (!is_taken)
+	if (!name_exists_at(d->fd, RESULTS_EXACT_TABLE))
 		return EXIT_OK;
 	fail(EXIT_OK,
 	     "warning: moving the earlier %s/" RESULTS_EXACT_TABLE " to " REPLACED_DIRECTORY,

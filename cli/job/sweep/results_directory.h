@@ -93,6 +93,8 @@ int results_directory_open_output(const struct results_directory *d, const char 
 				  const char *stream, uint32_t number);
 /* Call when nothing more will be written to an element's directory. */
 void results_directory_finish(struct results_directory *d, const char *name);
+/* Whether the tables can be made from these entries. Changes nothing. */
+int results_directory_check_tables(const struct results_directory *d, struct bytes entries);
 /* Make the finished elements' directories durable, write the index and the tables, and deliver to
  * the tree. */
 int results_directory_save(struct results_directory *d, struct bytes entries);

@@ -44,7 +44,8 @@ CODEC_TABLE(results_entry, results_entry, FIELD_U32(index), FIELD_STR(name),
 	    FIELDS_IF_SET(FIELD_U64(origin.shared), FIELD_U64(origin.own), FIELD_U64(kept_for)),
 	    FIELDS_IF_SET(FIELD_U64(origin.named)),
 	    FIELDS_IF_SET(FIELD_U64(origin.secrets), FIELD_BIN(contents, RESULTS_INDEX_MAX)),
- FIELDS_IF_SET(FIELD_BOOL(has_metrics), FIELD_U64(metrics.offset), FIELD_U64(metrics.size), FIELD_ID(metrics.hash), FIELD_BIN(tree_files, RESULTS_INDEX_MAX)));
+ FIELDS_IF_SET(FIELD_BOOL(has_metrics), FIELD_U64(metrics.offset), FIELD_U64(metrics.size), FIELD_ID(metrics.hash), FIELD_BIN(tree_files, RESULTS_INDEX_MAX)),
+ FIELDS_IF_SET(FIELD_BIN(download_paths, RESULTS_INDEX_MAX)));
 
 struct id results_values_hash(const struct bytes *values, uint32_t count)
 {

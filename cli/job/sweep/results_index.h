@@ -60,7 +60,8 @@ struct results_entry {
 	struct bytes contents; /* see row_contents.h */
 	bool has_metrics;      /* they have been looked for */
 	struct metrics_place metrics;
-	struct bytes tree_files; /* see results_tree.h */
+	struct bytes tree_files;     /* see results_tree.h */
+	struct bytes download_paths; /* which named its JSON files; see struct row_download_paths */
 };
 
 struct tree_file {

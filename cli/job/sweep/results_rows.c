@@ -46,6 +46,32 @@ static bool uses_metric(const void *context, struct bytes name)
 	       columns_appear_in(&only, stage->other_uses);
 }
 
+static bool has_other_placeholder(const struct next_stage *stage, struct bytes text)
+{
+	for (struct bytes before, name; placeholder_next(&text, &before, &name);)
+		if (!column_name_problem(name) && !bytes_equal(name, BYTES(DIRECTORY_COLUMN)) &&
+		    columns_find(stage->inputs, name) == stage->inputs->count)
+			return true;
+	return false;
+}
+
+/* The names of lost metrics are unknown. The usual check refuses a variable that is no column's. */
+static bool may_use_metrics(const struct next_stage *stage)
+{
+	const struct job_spec *spec = stage->spec;
+	struct unpack u;
+
+	for (uint32_t i = 0; i < job_spec_step_count(spec); i++)
+		for (uint32_t left = unpack_init_array(&u, job_spec_step(spec, i).command);
+		     left > 0; left--)
+			if (has_other_placeholder(stage, unpack_text(&u, JOB_TEXT_MAX)))
+				return true;
+	return has_other_placeholder(stage, spec->env) ||
+	       has_other_placeholder(stage, spec->exec_options.files.download) ||
+	       has_other_placeholder(stage, bytes_str(spec->directory)) ||
+	       has_other_placeholder(stage, stage->other_uses);
+}
+
 static bool add_header(struct next_stage *stage, struct input_table *table)
 {
 	struct columns header = *stage->inputs;
@@ -271,8 +297,12 @@ static int add_rows(const struct results_directory *d, const struct job_spec *sp
 	int code = metric_reader_open(&reader, d, d->entries, &inputs.columns,
 				      (struct metric_filter){uses_metric, &stage});
 
+	if (code == EXIT_OK && may_use_metrics(&stage))
+		code = metric_reader_check_complete(&reader);
 	if (code == EXIT_OK)
 		code = fill_table(&stage, &reader, table);
+	if (code == EXIT_OK && stage.passed_count > 0)
+		code = metric_reader_check_complete(&reader);
 	if (code == EXIT_OK)
 		code = report_lacking(&stage);
 	metric_reader_close(&reader);

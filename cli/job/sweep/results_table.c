@@ -30,6 +30,7 @@ enum own_column {
 #define INPUTS_POSITION ((uint32_t)OWN_STATE)
 #define CELLS_MAX       (OWN_COUNT + COLUMNS_MAX)
 /* It is not in the lines of the index, so that those of all releases have the same columns. */
+#define INPUT_PREFIX   "input_"
 #define VERSION_COLUMN "sweep_version"
 
 static const char *const own_names[OWN_COUNT] = {"index",    "directory", "state",   "exit_code",
@@ -170,14 +171,23 @@ bool results_table_is_own_name(struct bytes name)
 /* The caller frees the result. */
 static char *rename_input(const struct columns *inputs, struct bytes name)
 {
-	char *renamed = must_calloc(name.len + (COLUMNS_MAX + 1) * sizeof("input_"), 1);
+	char *renamed = must_calloc(name.len + (COLUMNS_MAX + 1) * sizeof(INPUT_PREFIX), 1);
 	char *end = renamed;
 
 	do {
-		end = stpcpy(end, "input_");
+		end = stpcpy(end, INPUT_PREFIX);
 		*(char *)mempcpy(end, name.data, name.len) = '\0';
 	} while (columns_find(inputs, bytes_str(renamed)) < inputs->count);
 	return renamed;
+}
+
+struct bytes results_table_guess_input(struct bytes name)
+{
+	struct bytes rest = name;
+
+	return bytes_strip_prefix(&rest, BYTES(INPUT_PREFIX)) && results_table_is_own_name(rest)
+		       ? rest
+		       : name;
 }
 
 void results_table_header(const struct columns *inputs, struct buffer *out)

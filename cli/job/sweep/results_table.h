@@ -28,6 +28,8 @@ void table_inputs_fini(struct table_inputs *inputs);
 /* Replaces the content of `out`. An input that has the name of one of the table's own columns gets
  * `input_` in front. */
 void results_table_header(const struct columns *inputs, struct buffer *out);
+/* The name that an input had before that. It is wrong for one that was given as `input_state` or the like. */
+struct bytes results_table_guess_input(struct bytes name);
 /* `out` starts zeroed. Returns false if `header` is not such a line. */
 bool results_table_read_header(struct bytes header, struct table_inputs *out);
 /* The same for the line of a row, whose inputs become the values. */

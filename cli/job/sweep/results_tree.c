@@ -27,6 +27,21 @@ static int fail_on(const struct results_directory *d, const char *verb, const ch
 
 /* --- Files --- */
 
+/* For a file whose permissions forbid reading it. Moving it changes neither its size nor that time. */
+static bool hash_size_and_time(int parent, const char *path, struct id *out)
+{
+	uint8_t encoded[3 * sizeof(uint64_t)];
+	struct stat st;
+
+	if (fstatat(parent, path, &st, AT_SYMLINK_NOFOLLOW) != 0)
+		return false;
+	put_u64(encoded, (uint64_t)st.st_size);
+	put_u64(encoded + sizeof(uint64_t), (uint64_t)st.st_mtim.tv_sec);
+	put_u64(encoded + 2 * sizeof(uint64_t), (uint64_t)st.st_mtim.tv_nsec);
+	*out = results_values_hash(&(struct bytes){encoded, sizeof(encoded)}, 1);
+	return true;
+}
+
 /* Of a file's content, or a link's target. Sets errno on failure. */
 static bool hash_file(int parent, const char *path, struct id *out)
 {
@@ -41,7 +56,7 @@ static bool hash_file(int parent, const char *path, struct id *out)
 	AUTO_FD fd = openat(parent, path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
 
 	if (fd < 0)
-		return false;
+		return errno == EACCES && hash_size_and_time(parent, path, out);
 	crypto_generichash_init(&state, NULL, 0, sizeof(out->b));
 	while ((len = TEMP_FAILURE_RETRY(read(fd, chunk, sizeof(chunk)))) > 0)
 		crypto_generichash_update(&state, chunk, (size_t)len);

@@ -10,6 +10,7 @@
 
 #include "cli/base/fail.h"
 #include "cli/job/sweep/metrics.h"
+#include "cli/job/sweep/owned_files.h"
 #include "core/base/grow.h"
 #include "core/os/fd.h"
 
@@ -46,8 +47,14 @@ static int read_source(const struct results_directory *d, const char *directory,
 	struct stat st;
 
 	snprintf(path, sizeof(path), "%s/%s", directory, source->name);
+	if (d->is_tree && !is_output && !name_exists_at(d->fd, path)) /* it has been delivered */
+		snprintf(path, sizeof(path), "../%s", source->name);
 	AUTO_FD fd = openat(d->fd, path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
 
+	if (fd < 0 && errno == EACCES) { /* another download would have the same mode */
+		mention_data(d, path, "has no metrics, as its permissions forbid reading it");
+		return EXIT_OK;
+	}
 	if (fd < 0 && (errno == ELOOP || errno == ENOENT))
 		return EXIT_OK;
 	if (fd < 0 || fstat(fd, &st) != 0)
@@ -64,9 +71,11 @@ static int read_source(const struct results_directory *d, const char *directory,
 				       : metrics_read_object(buffer_bytes(&text), &source->metrics);
 
 	if (!is_usable)
-		mention_data(
-			d, path,
-			"has no metrics, as it is not one valid JSON object of at most 64 KiB");
+		mention_data(d, path,
+			     is_output ? "has no metrics, as it is not one valid JSON object or "
+					 "one line of at most 64 KiB"
+				       : "has no metrics, as it is not one valid JSON object of at "
+					 "most 64 KiB");
 	return EXIT_OK;
 }
 
@@ -87,8 +96,9 @@ static int compare_sources(const void *left, const void *right)
 static struct metrics_source *add_source(struct source_list *sources, const char *name)
 {
 	GROW(sources->items, sources->capacity, sources->count + 1, 4);
-	sources->items[sources->count] = (struct metrics_source){
-		name, BUFFER_INIT(SIZE_MAX), BUFFER_INIT(SIZE_MAX), BUFFER_INIT(SIZE_MAX)};
+	sources->items[sources->count] =
+		(struct metrics_source){name, BUFFER_INIT(SIZE_MAX), BUFFER_INIT(SIZE_MAX),
+					BUFFER_INIT(SIZE_MAX), BUFFER_INIT(SIZE_MAX)};
 	return &sources->items[sources->count++];
 }
 
@@ -98,22 +108,27 @@ static void source_list_fini(struct source_list *sources)
 		buffer_fini(&sources->items[i].metrics);
 		buffer_fini(&sources->items[i].label);
 		buffer_fini(&sources->items[i].generic_label);
+		buffer_fini(&sources->items[i].pattern);
 	}
 	free(sources->items);
 }
 
-static void add_files(struct source_list *sources, struct bytes contents,
+static void add_if_json(struct source_list *sources, const char *name,
+			const struct row_download_paths *downloads)
+{
+	if (is_json_file(bytes_str(name)))
+		metric_label_of_file(downloads, bytes_str(name), add_source(sources, name));
+}
+
+static void add_files(struct source_list *sources, const struct results_entry *entry,
 		      const struct row_download_paths *downloads)
 {
-	while (contents.len > 0) {
-		const struct bytes name = bytes_split(contents, '\0', &contents);
+	struct bytes tree_files = entry->tree_files;
 
-		if (!is_json_file(name))
-			continue;
-		struct metrics_source *source = add_source(sources, (const char *)name.data);
-
-		metric_label_of_file(downloads, name, &source->label, &source->generic_label);
-	}
+	for (struct bytes rest = entry->contents; rest.len > 0;)
+		add_if_json(sources, (const char *)bytes_split(rest, '\0', &rest).data, downloads);
+	for (struct tree_file file; tree_files_next(&tree_files, &file);)
+		add_if_json(sources, file.name, downloads);
 	if (sources->count > 1)
 		qsort(sources->items, sources->count, sizeof(*sources->items), compare_sources);
 }
@@ -126,7 +141,7 @@ int row_metrics_read(const struct results_directory *d, const struct results_ent
 	uint32_t first_to_read = 0;
 	int code = EXIT_OK;
 
-	add_files(&sources, entry->contents, downloads);
+	add_files(&sources, entry, downloads);
 	if (sources.count > JSON_FILES_MAX) {
 		mention_data(
 			d, entry->name,

@@ -400,6 +400,8 @@ int sweep_record_plan(struct sweep *sweep)
 	int code = request_replace(&submission->request, &job);
 
 	if (code == EXIT_OK)
+		code = results_directory_check_tables(&sweep->directory, sweep->start.entries);
+	if (code == EXIT_OK)
 		code = results_directory_mark_outdated(&sweep->directory);
 	if (code == EXIT_OK)
 		code = set_aside_outdated(sweep);
