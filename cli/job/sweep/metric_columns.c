@@ -10,7 +10,6 @@
 #include "core/base/minmax.h"
 #include "core/base/must.h"
 
-#define CLASH_PREFIX       "metric_"
 #define OTHERS_COLUMN      "other_metrics"
 #define METRIC_COLUMNS_MAX 16000u /* a spreadsheet has 16,384 columns */
 #define METRIC_CELLS_MAX   (256u << 20)
@@ -48,7 +47,8 @@ static void write_name(struct column_identity column, struct buffer *out)
 	if (column.label.len > 0)
 		buffer_must_append(out, BYTES(":"));
 	else if (column.key.len > 0 && memchr(column.key.data, ':', column.key.len))
-		buffer_must_append(out, BYTES(CLASH_PREFIX)); /* it could be a file's LABEL:KEY */
+		buffer_must_append(out,
+				   BYTES(METRIC_CLASH_PREFIX)); /* it could be a file's LABEL:KEY */
 	for (size_t i = 0; i < column.key.len; i++) {
 		struct bytes character = bytes_of(column.key.data + i, 1);
 
@@ -117,10 +117,10 @@ static void rename_clashes(struct metric_columns *columns, const struct columns 
 		(void)claim_name(&owners, columns->names[i], i, inputs);
 	for (uint32_t i = 0; i < columns->count; i++) {
 		while (!claim_name(&owners, columns->names[i], i, inputs)) {
-			char *longer =
-				must_malloc(sizeof(CLASH_PREFIX) + strlen(columns->names[i]));
+			char *longer = must_malloc(sizeof(METRIC_CLASH_PREFIX) +
+						   strlen(columns->names[i]));
 
-			stpcpy(stpcpy(longer, CLASH_PREFIX), columns->names[i]);
+			stpcpy(stpcpy(longer, METRIC_CLASH_PREFIX), columns->names[i]);
 			free(columns->names[i]);
 			columns->names[i] = longer;
 		}
@@ -237,7 +237,7 @@ static void add_other(struct buffer *others, struct id_map *taken, struct column
 		if (id_map_add(taken, results_values_hash(&text, 1), 0) != ERR_EXISTS)
 			break;
 		name.len = prefixes_len;
-		buffer_must_append(&name, BYTES(CLASH_PREFIX));
+		buffer_must_append(&name, BYTES(METRIC_CLASH_PREFIX));
 		prefixes_len = name.len;
 	}
 	add_member(others, buffer_bytes(&name), metric);

@@ -8,6 +8,8 @@
 #include "cli/job/sweep/metric_files.h"
 #include "cli/job/sweep/results_table.h"
 
+#define METRIC_CLASH_PREFIX "metric_"
+
 /* For a reader other than the tables: the metrics that get a column even beyond the width. */
 struct metric_filter {
 	bool (*is_wanted)(const void *context, struct bytes name);

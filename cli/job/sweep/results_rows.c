@@ -16,6 +16,7 @@
 #include "sched/proto/files/results_markers.h"
 
 #define DIRECTORY_COLUMN "directory"
+#define INPUT_PREFIX     "input_"
 
 struct next_stage {
 	const struct results_directory *d;
@@ -24,6 +25,11 @@ struct next_stage {
 	const struct metric_columns *metrics;
 	struct bytes other_uses;
 	uint32_t passed[COLUMNS_MAX], passed_count; /* the positions of the metrics that it uses */
+	/* For each input: the metric of the same name if the job uses that name, or ID_MAP_NONE. */
+	uint32_t namesakes[COLUMNS_MAX];
+	bool has_namesakes;
+	uint32_t aliased[COLUMNS_MAX], aliased_count; /* the inputs that it uses as input_NAME */
+	char aliases[COLUMNS_MAX][sizeof(INPUT_PREFIX) + COLUMN_NAME_MAX];
 
 	/* The rows that lack such a metric. */
 	uint32_t lacking_count;
@@ -72,6 +78,43 @@ static bool may_use_metrics(const struct next_stage *stage)
 	       has_other_placeholder(stage, stage->other_uses);
 }
 
+/* The position of the metric that has had to give way to this input, or ID_MAP_NONE. */
+static uint32_t find_namesake(const struct metric_columns *metrics, struct bytes input)
+{
+	for (uint32_t i = 0; i < metrics->count; i++) {
+		struct bytes name = bytes_str(metrics->names[i]);
+
+		if (bytes_strip_prefix(&name, BYTES(METRIC_CLASH_PREFIX)) &&
+		    bytes_equal(name, input))
+			return i;
+	}
+	return ID_MAP_NONE;
+}
+
+/* An input that shares its name with a metric can also be named as input_NAME. */
+static bool add_aliases(struct next_stage *stage, struct columns *header, struct input_table *table)
+{
+	for (uint32_t i = 0; i < stage->inputs->count; i++) {
+		const struct bytes name = stage->inputs->names[i];
+		const uint32_t namesake = find_namesake(stage->metrics, name);
+
+		stage->namesakes[i] = uses_metric(stage, name) ? namesake : ID_MAP_NONE;
+		stage->has_namesakes |= stage->namesakes[i] != ID_MAP_NONE;
+		snprintf(stage->aliases[i], sizeof(stage->aliases[i]), INPUT_PREFIX "%.*s",
+			 BYTES_ARG(name));
+		const struct bytes alias = bytes_str(stage->aliases[i]);
+
+		if (namesake == ID_MAP_NONE || !uses_metric(stage, alias))
+			continue;
+		if (header->count == COLUMNS_MAX)
+			return input_table_fail(table, "more than the limit of %u columns",
+						COLUMNS_MAX);
+		stage->aliased[stage->aliased_count++] = i;
+		header->names[header->count++] = alias;
+	}
+	return true;
+}
+
 static bool add_header(struct next_stage *stage, struct input_table *table)
 {
 	struct columns header = *stage->inputs;
@@ -99,7 +142,7 @@ static bool add_header(struct next_stage *stage, struct input_table *table)
 		stage->passed[stage->passed_count++] = i;
 		header.names[header.count++] = name;
 	}
-	return input_table_add_header(table, &header);
+	return add_aliases(stage, &header, table) && input_table_add_header(table, &header);
 }
 
 /* Of LABEL:KEY. A name without a colon is all key. */
@@ -236,6 +279,42 @@ static bool find_value(const struct next_stage *stage, struct metric_list list, 
 	return false;
 }
 
+/* A program that repeats its parameters may print 0.00001 as 1e-05. */
+static bool is_same_value(struct bytes a, struct bytes b)
+{
+	char texts[2][64], *ends[2];
+
+	if (bytes_equal(a, b))
+		return true;
+	if (a.len == 0 || b.len == 0 || !bytes_to_string(a, texts[0], sizeof(texts[0])) ||
+	    !bytes_to_string(b, texts[1], sizeof(texts[1])))
+		return false;
+	const bool are_equal = strtold(texts[0], &ends[0]) == strtold(texts[1], &ends[1]);
+
+	return are_equal && *ends[0] == '\0' && *ends[1] == '\0';
+}
+
+/* The third stage of a pipeline has `value` both from the first and from the second. */
+static bool check_namesakes(const struct next_stage *stage, const struct results_entry *entry,
+			    const struct bytes *inputs, struct metric_list metrics,
+			    struct input_table *table)
+{
+	for (uint32_t i = 0; i < stage->inputs->count; i++) {
+		const uint32_t namesake = stage->namesakes[i];
+		struct bytes value;
+
+		if (namesake == ID_MAP_NONE || !find_value(stage, metrics, namesake, &value) ||
+		    is_same_value(value, inputs[i]))
+			continue;
+		return input_table_fail(table,
+					"`%.*s` is both an input and a different result of row %u; "
+					"write %s for the result, or %s for the input",
+					BYTES_ARG(stage->inputs->names[i]), entry->index,
+					stage->metrics->names[namesake], stage->aliases[i]);
+	}
+	return true;
+}
+
 static bool add_row(struct next_stage *stage, const struct results_entry *entry,
 		    struct metric_list metrics, struct input_table *table)
 {
@@ -246,6 +325,8 @@ static bool add_row(struct next_stage *stage, const struct results_entry *entry,
 	if (!results_table_read_inputs(entry->line, &row) ||
 	    row.columns.count != stage->inputs->count)
 		return input_table_fail(table, "the record of %s is damaged", entry->name);
+	if (!check_namesakes(stage, entry, values, metrics, table))
+		return false;
 	values[row.columns.count++] =
 		bytes_str(stage->spec->directory[0] ? in_place.s : entry->name);
 	for (uint32_t i = 0; i < stage->passed_count; i++) {
@@ -254,6 +335,8 @@ static bool add_row(struct next_stage *stage, const struct results_entry *entry,
 			return true;
 		}
 	}
+	for (uint32_t i = 0; i < stage->aliased_count; i++)
+		values[row.columns.count++] = values[stage->aliased[i]];
 	return input_table_add_row(table, values, row.columns.count);
 }
 
@@ -271,7 +354,7 @@ static int fill_table(struct next_stage *stage, struct metric_reader *reader,
 
 		if (!finished_results_include(d, &entry))
 			continue;
-		const int code = stage->passed_count > 0
+		const int code = stage->passed_count > 0 || stage->has_namesakes
 					 ? metric_reader_read(reader, &entry, &metrics)
 					 : EXIT_OK;
 
