@@ -86,55 +86,89 @@ static enum worker_action parse_action(const struct node_update *update)
 	return WORKER_ACTION_DRAIN;
 }
 
-static int update_node(const struct slurm_node_info *node, enum worker_action action,
-		       const char *reason)
-{
-	struct worker_admin_request request = {.action = action};
-	struct worker_admin_response worker;
+struct node_changes {
+	enum worker_action action;
+	const char *reason;
+	const struct slurm_node_info **nodes;
+	uint32_t count;
+	int code;
+};
 
-	if (action == WORKER_ACTION_QUERY && !node->drain.exists)
-		return fail(0, "warning: %s is not drained, so it keeps no reason", node->name);
-	if (action == WORKER_ACTION_QUERY)
+static enum err encode_change(void *context, uint32_t item, struct buffer *out)
+{
+	const struct node_changes *changes = context;
+	const struct slurm_node_info *node = changes->nodes[item];
+	struct worker_admin_request request = {.action = changes->action};
+
+	if (changes->action == WORKER_ACTION_QUERY)
 		request.action =
 			node->drain.is_disable ? WORKER_ACTION_DISABLE : WORKER_ACTION_DRAIN;
 	snprintf(request.node, sizeof(request.node), "%s", node->name);
-	if (action != WORKER_ACTION_ENABLE)
-		snprintf(request.reason, sizeof(request.reason), "%s", reason);
-	const struct rpc_response response = slurm_try(
-		RPC_WORKER_ADMIN, ARGUMENTS(worker_admin_request_encode, &request), SLURM_RETRY_MS);
+	if (changes->action != WORKER_ACTION_ENABLE)
+		snprintf(request.reason, sizeof(request.reason), "%s", changes->reason);
+	return worker_admin_request_encode(&request, out);
+}
 
-	if (response.code != EXIT_OK)
-		return slurm_fail("cannot update node %s: %s", node->name,
-				  slurm_copy(response.error));
-	if (worker_admin_response_decode(response.body, &worker) != OK)
-		return 0;
-	if (action == WORKER_ACTION_ENABLE && worker.is_rebooting)
+static bool handle_change(void *context, uint32_t item, const struct rpc_response *response)
+{
+	struct node_changes *changes = context;
+	const char *name = changes->nodes[item]->name;
+	struct worker_admin_response worker;
+
+	if (response->code != EXIT_OK)
+		changes->code =
+			slurm_fail("cannot update node %s: %s", name, slurm_copy(response->error));
+	else if (changes->action == WORKER_ACTION_ENABLE &&
+		 worker_admin_response_decode(response->body, &worker) == OK && worker.is_rebooting)
 		fail(0,
 		     "warning: %s takes no jobs until it has rebooted: see `scontrol "
 		     "cancel_reboot`",
-		     node->name);
-	return 0;
+		     name);
+	return true;
+}
+
+/* A node that is named twice is changed once. */
+static void select_nodes(const struct slurm_nodes *nodes, const struct words *names,
+			 struct node_changes *changes)
+{
+	bool *is_selected = slurm_allocate(nodes->count, sizeof(bool));
+
+	changes->nodes = slurm_allocate(nodes->count, sizeof(struct slurm_node_info *));
+	for (uint32_t i = 0; i < names->count; i++) {
+		const struct slurm_node_info *node = slurm_nodes_find(nodes, names->items[i]);
+
+		if (!node) {
+			changes->code =
+				slurm_fail("Invalid node name specified: %s", names->items[i]);
+		} else if (changes->action == WORKER_ACTION_QUERY && !node->drain.exists) {
+			fail(0, "warning: %s is not drained, so it keeps no reason", node->name);
+		} else if (!is_selected[node - nodes->items]) {
+			is_selected[node - nodes->items] = true;
+			changes->nodes[changes->count++] = node;
+		}
+	}
 }
 
 int scontrol_update_nodes(const struct words *settings)
 {
 	const struct node_update update = parse_settings(settings);
-	const enum worker_action action = parse_action(&update);
+	struct node_changes changes = {.action = parse_action(&update), .reason = update.reason};
 	const struct slurm_nodes nodes = slurm_nodes_read_drains(true);
 	struct words names = {0};
-	int code = 0;
 
 	if (strcasecmp(update.nodes, "ALL") == 0)
 		names = slurm_nodes_names(&nodes);
 	else if (!slurm_parse_hosts(update.nodes, &names) || names.count == 0)
 		return slurm_fail("`%s` is not a list of nodes", update.nodes);
-	for (uint32_t i = 0; i < names.count; i++) {
-		const struct slurm_node_info *node = slurm_nodes_find(&nodes, names.items[i]);
+	select_nodes(&nodes, &names, &changes);
+	const struct pipeline requests = {.method = RPC_WORKER_ADMIN,
+					  .item_count = changes.count,
+					  .outage_ms = SLURM_RETRY_MS,
+					  .context = &changes,
+					  .encode = encode_change,
+					  .handle = handle_change};
 
-		if (node)
-			code |= update_node(node, action, update.reason);
-		else
-			code |= slurm_fail("Invalid node name specified: %s", names.items[i]);
-	}
-	return code;
+	if (pipeline_run(&requests, slurm_client()) != EXIT_OK)
+		return slurm_fail("cannot update all of the nodes: %s", slurm_client()->error);
+	return changes.code;
 }
