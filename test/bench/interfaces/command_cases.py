@@ -181,7 +181,8 @@ ACCESS = [
     Case("witan token create $name --role viewer", shows="^witan_"),
     Case("witan token list", shows="owner0"),
     Case("witan token revoke $token"),
-    Case("witan secure --yes", stage=Stage.CONVERSION, node="scheduler", given="$workers", polls=True),
+    Case("witan secure --yes", stage=Stage.CONVERSION, node="scheduler", given="$workers", polls=True,
+         syncs_grow=True),
     in_secure_mode("witan invite create", node="scheduler", shows="."),
     in_secure_mode("witan invite list", node="scheduler", shows="worker"),
     in_secure_mode("witan invite revoke $invite", node="scheduler"),
@@ -190,8 +191,9 @@ ACCESS = [
     in_secure_mode("witan login-node remove $login_node bob"),
     in_secure_mode("witan login-node set $login_node $words_commas"),
     in_secure_mode("witan keys list", shows="w1"),
-    in_secure_mode("witan keys rotate", given="$workers", polls=True),
-    in_secure_mode("witan node revoke $login_node --yes", given="$workers", polls=True),
+    # Each node stores the keys.
+    in_secure_mode("witan keys rotate", given="$workers", polls=True, syncs_grow=True),
+    in_secure_mode("witan node revoke $login_node --yes", given="$workers", polls=True, syncs_grow=True),
     in_secure_mode("witan node reboot --cancel --all"),
     in_secure_mode("witan node reboots"),
 ]
@@ -200,7 +202,8 @@ NODES = [
     Case("witan node disable $worker"),
     Case("witan node enable $drained_worker"),
     with_nodes("witan node drain $extra_worker"),
-    with_nodes("witan node drain $worker_with_results --wait", polls=True),
+    # Each result that is copied is a file of its own.
+    with_nodes("witan node drain $worker_with_results --wait", polls=True, syncs_grow=True),
     with_nodes("witan node results $worker_with_results", shows="^[0-9a-f]{8}"),
     with_nodes("witan node remove $absent_worker"),
     with_nodes("witan node restore $returned_worker"),

@@ -16,6 +16,7 @@ from node_objects import NodeObjects
 
 TIMEOUT_S = 120
 SETTLE_MAX_S = 5
+EARLIER_WORK_MAX_S = 120
 BYTECODE = Path("/run/bytecode")
 PYTHON_CLIENT = Path(__file__).with_name("python_client.py")
 
@@ -53,6 +54,16 @@ def environment(case: Case, objects: NodeObjects) -> dict[str, str]:
 
 def size_of_files(directory: Path) -> int:
     return sum(path.stat().st_size for path in directory.rglob("*") if path.is_file())
+
+
+async def wait_for_earlier_work(link: relay.Relay, everything: Counters) -> None:
+    """A scheduler that has just joined copies all stored files, which takes longer than a request."""
+    deadline = time.monotonic() + EARLIER_WORK_MAX_S
+    while time.monotonic() < deadline:
+        syncs = everything.syncs()
+        await link.wait_until_idle(SETTLE_MAX_S)
+        if everything.syncs() == syncs:
+            return
 
 
 class Run:
@@ -112,7 +123,7 @@ class Run:
         link = relay.Relay(everything)
         earlier_bytes = size_of_files(self.objects.directory)
         async with link.serving(self.objects.bed.scheduler.ip, self.node.settings["socket"]):
-            await link.wait_until_idle(SETTLE_MAX_S)
+            await wait_for_earlier_work(link, everything)
             memory, client = MemoryRise(), Counters()
             try:
                 cpu_ms, syncs = everything.busy_ms(), everything.syncs()

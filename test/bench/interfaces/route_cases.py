@@ -130,7 +130,7 @@ ACCESS = [
     in_secure_mode("DELETE /v1/invites/$invite"),
     in_secure_mode("GET /v1/login-nodes", given="$login_node", shows="alice"),
     in_secure_mode('PUT /v1/login-nodes/$login_node_id {"users": $words_json}'),
-    in_secure_mode("POST /v1/members/$login_node_id/revoke", given="$workers"),
+    in_secure_mode("POST /v1/members/$login_node_id/revoke", given="$workers", syncs_grow=True),
     in_secure_mode("GET /v1/reboots", shows="items"),
     in_secure_mode('POST /v1/reboots/cancel {"all": true}'),
 ]
