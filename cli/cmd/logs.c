@@ -214,7 +214,10 @@ static const struct command_option options[] = {
 	{.name = "--stderr", .help = "Print only stderr"},
 	LABEL_OPTION,
 	{.name = "--timestamps", .help = "Prefix each line with the time it was written"},
-	{.name = "--tail", .value = "N", .help = "Start with the last N lines", .set = set_tail},
+	{.name = "--tail",
+	 .value = "N",
+	 .help = "Start with the last N lines of the job, or of each element or task",
+	 .set = set_tail},
 	{.name = "--since",
 	 .value = "TIME",
 	 .help = "Start at a time (2026-12-24T17:00:00Z, today or yesterday) or a duration ago "

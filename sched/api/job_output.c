@@ -741,8 +741,14 @@ void job_output_pass_attempt(struct job_output *r)
 	move_to(r, OUTPUT_DRAINED);
 }
 
-void job_output_rewind(struct job_output *r, uint64_t tail_bytes)
+void job_output_seek_to_tail(struct job_output *r, uint64_t tail_bytes)
 {
 	start_merge(r, (struct merge_start){.tail_bytes = tail_bytes});
-	move_to(r, OUTPUT_READING);
+}
+
+void job_output_rewind(struct job_output *r, uint32_t step)
+{
+	output_attempts_rewind(&r->attempts, step);
+	if (r->state != OUTPUT_BETWEEN_ATTEMPTS)
+		move_to(r, OUTPUT_DRAINED);
 }

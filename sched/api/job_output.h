@@ -113,5 +113,7 @@ void job_output_reset_requests(struct job_output *r);
 void job_output_skip(struct job_output *r, const uint64_t offset[STREAM_COUNT]);
 /* After a request for an attempt's output: go on to the next attempt without the response. */
 void job_output_pass_attempt(struct job_output *r);
-/* Read the current attempt again, from `tail_bytes` before its end. It may have just ended. */
-void job_output_rewind(struct job_output *r, uint64_t tail_bytes);
+/* Right after OUTPUT_ATTEMPT_BEGAN: start `tail_bytes` before the attempt's end. */
+void job_output_seek_to_tail(struct job_output *r, uint64_t tail_bytes);
+/* Read the selected attempts again, from this step on. */
+void job_output_rewind(struct job_output *r, uint32_t step);

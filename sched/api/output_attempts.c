@@ -103,7 +103,7 @@ static bool has_one_step(const struct output_attempts *a)
 
 static bool starts_at_last_step(const struct output_attempts *a)
 {
-	return a->selection->tail && !a->status->is_gang;
+	return a->selection->tail && !a->status->is_gang && !a->is_rewound;
 }
 
 enum output_refusal output_attempts_init(struct output_attempts *a,
@@ -314,7 +314,8 @@ static bool find_step_of_attempt(const struct output_attempts *a, uint32_t *out)
 	*out = a->at.step;
 	if (has_one_step(a))
 		return is_first;
-	for (uint32_t step = is_first ? 0 : a->at.step + 1; step < a->status->step_count; step++) {
+	for (uint32_t step = is_first ? a->at.step : a->at.step + 1; step < a->status->step_count;
+	     step++) {
 		if (!ran_in_selected_attempt(a, step))
 			continue;
 		*out = step;
@@ -395,6 +396,12 @@ bool output_attempts_advance(struct output_attempts *a)
 		.step = step, .attempt = selected > 0 ? selected : last_attempt(a, step)};
 	a->highest_attempt = highest_attempt(a);
 	return true;
+}
+
+void output_attempts_rewind(struct output_attempts *a, uint32_t step)
+{
+	a->at = (struct output_position){.step = step};
+	a->is_rewound = true;
 }
 
 bool output_attempts_expects_more(const struct output_attempts *a)

@@ -42,6 +42,7 @@ struct output_attempts {
 	const struct job_status *status;
 	struct output_position at;
 	uint32_t highest_attempt; /* of the job, when `at` was chosen */
+	bool is_rewound;
 	bool has_history;
 	bool ran_in_attempt[STEPS_MAX]; /* from the job's history, for selection->attempt */
 	struct unreported_attempt unreported[STEPS_MAX]; /* likewise, without that */
@@ -65,6 +66,8 @@ bool output_attempts_needs_history(const struct output_attempts *a);
 void output_attempts_add_history(struct output_attempts *a, struct bytes listing);
 /* Move `at` to the next attempt that has started. Returns false if there is none yet. */
 bool output_attempts_advance(struct output_attempts *a);
+/* Advance from this step next, whatever the selection's tail says. */
+void output_attempts_rewind(struct output_attempts *a, uint32_t step);
 /* Whether a later status can have an attempt to advance to. */
 bool output_attempts_expects_more(const struct output_attempts *a);
 /* Whether the attempt at `at` is assigned to a worker and has no result yet. */

@@ -39,6 +39,16 @@ struct pending_request {
 	struct job_output_request request;
 };
 
+/* --tail buffers the last `bytes` of each step from `first_step` on. While that gives too few lines,
+ * it reads again with more bytes or more steps. */
+struct tail_window {
+	uint64_t bytes;
+	uint32_t first_step;
+	bool has_begun;      /* an attempt has been opened, and `first_step` is set */
+	bool awaits_output;  /* of the attempt that was opened last */
+	bool starts_in_step; /* the buffer lacks the beginning of its first step */
+};
+
 struct follower {
 	const struct follow_options *options;
 	struct client *client;
@@ -58,8 +68,8 @@ struct follower {
 	bool has_release;
 	struct output_position announced; /* the last attempt that began */
 	struct printer printer;
-	uint64_t tail_bytes; /* how far before the end reading started */
-	bool output_lost;    /* some output was unavailable */
+	struct tail_window tail;
+	bool output_lost; /* some output was unavailable */
 	bool output_has_gone;
 	bool output_cut;
 	bool worker_is_silent;
@@ -100,6 +110,10 @@ static void announce_attempt(struct follower *f)
 	const bool has_steps = f->status.step_count > 1;
 	char text[160], name[NAME_MAX_LEN + 1];
 
+	if (f->printer.buffering) { /* its lines may not be among the last */
+		f->announced = at;
+		return;
+	}
 	if (f->announced.attempt > 0 && at.step <= f->announced.step) {
 		const bool only_step =
 			at.step == f->announced.step && has_steps && !f->status.is_gang;
@@ -117,10 +131,31 @@ static void announce_attempt(struct follower *f)
 	f->announced = at;
 }
 
+static void restart_tail(struct follower *f, bool starts_in_step)
+{
+	printer_restart(&f->printer);
+	f->tail.starts_in_step = starts_in_step;
+	f->output_cut = f->output_lost = f->output_has_gone = false;
+}
+
+/* Output that does not begin at the start of its step does not continue what --tail has buffered. */
+static void note_output(struct follower *f)
+{
+	const struct output_merge *merge = &f->reader.merge;
+
+	if (!f->printer.buffering || !f->tail.awaits_output)
+		return;
+	f->tail.awaits_output = false;
+	for (uint32_t stream = 0; stream < STREAM_COUNT; stream++)
+		if (merge->selected[stream] && merge->start_offset[stream] > 0)
+			restart_tail(f, true);
+}
+
 static void on_data(void *context, uint32_t stream, uint64_t wall_us, struct bytes data)
 {
 	struct follower *f = context;
 
+	note_output(f);
 	printer_write(&f->printer, stream, wall_us, data);
 }
 
@@ -136,6 +171,7 @@ static void on_gap(void *context, uint32_t stream, uint64_t bytes)
 	const char *unit = shift == 20 ? "MiB" : shift == 10 ? "KiB" : "bytes";
 	char notice[NOTICE_MAX];
 
+	note_output(f);
 	f->output_cut |= !f->status.output_is_log;
 	snprintf(notice, sizeof(notice), "%llu %s of %s cut out here",
 		 (unsigned long long)(bytes >> shift), unit, stream_name(stream));
@@ -147,6 +183,7 @@ static void on_loss(void *context, const struct output_loss *loss)
 	struct follower *f = context;
 	char notice[NOTICE_MAX];
 
+	note_output(f);
 	/* The next attempt replaces the output of a lost one, so `run` still succeeds. */
 	if (f->options->attempt > 0 || !output_attempts_is_superseded(&f->reader.attempts)) {
 		f->output_lost = true;
@@ -176,21 +213,50 @@ static void print_early_output(struct follower *f)
 	job_output_skip(&f->reader, copy->offset);
 }
 
+static void begin_tail_attempt(struct follower *f)
+{
+	if (!f->tail.has_begun)
+		f->tail.first_step = f->reader.attempts.at.step;
+	f->tail.has_begun = f->tail.awaits_output = true;
+	job_output_seek_to_tail(&f->reader, f->tail.bytes);
+}
+
+/* Whether the reader has all that a running step has written, and would now wait for more. */
+static bool follows_running_step(const struct follower *f)
+{
+	return f->options->until_end && !f->job_ended && f->reader.state == OUTPUT_READING &&
+	       merge_is_caught_up(&f->reader.merge) &&
+	       job_status_last_attempt(&f->status, f->reader.attempts.at.step).state ==
+		       STEP_PENDING;
+}
+
+/* Returns false if the window is as large as it can be. */
+static bool widen_tail(struct follower *f, bool lacks_bytes)
+{
+	struct tail_window *tail = &f->tail;
+	const uint32_t read_count = f->reader.attempts.at.step + 1 - tail->first_step;
+
+	if (lacks_bytes && tail->bytes == TAIL_BYTES_MAX)
+		return false;
+	if (lacks_bytes)
+		tail->bytes = min_u64(tail->bytes * 8, TAIL_BYTES_MAX);
+	else
+		tail->first_step -= (uint32_t)min_u64(tail->first_step, max_u64(read_count, 1));
+	return true;
+}
+
 /* --tail has reached the end: print the last lines, or read again from further back if too few were
  * found. Only a gap among the printed lines counts. */
 static void finish_tail(struct follower *f)
 {
-	const uint64_t *start = f->reader.merge.start_offset;
-	const bool has_earlier_output =
-		(start[STREAM_OUT] + start[STREAM_ERR] > 0 || f->printer.has_overflowed) &&
-		!f->output_lost;
-	const bool needs_more =
-		has_earlier_output && printer_buffered_lines(&f->printer) < f->options->tail_lines;
+	const bool lacks_bytes = f->tail.starts_in_step || f->printer.has_overflowed;
+	const bool lacks_steps = f->tail.first_step > 0 && !f->options->step[0];
+	const bool needs_more = (lacks_bytes || lacks_steps) && !f->output_lost &&
+				printer_buffered_lines(&f->printer) < f->options->tail_lines;
 
-	if (needs_more && f->tail_bytes < TAIL_BYTES_MAX) {
-		f->tail_bytes = min_u64(f->tail_bytes * 8, TAIL_BYTES_MAX);
-		printer_restart(&f->printer);
-		job_output_rewind(&f->reader, f->tail_bytes);
+	if (needs_more && widen_tail(f, lacks_bytes)) {
+		restart_tail(f, false);
+		job_output_rewind(&f->reader, f->tail.first_step);
 		return;
 	}
 	printer_flush_tail(&f->printer, f->options->tail_lines);
@@ -266,14 +332,15 @@ static void drive_reader(struct follower *f)
 {
 	if (!f->has_status || f->reader_ended)
 		return;
-	if (f->printer.buffering && f->reader.state == OUTPUT_READING &&
-	    merge_is_caught_up(&f->reader.merge))
+	if (f->printer.buffering && follows_running_step(f))
 		finish_tail(f);
 	while (!f->printer.closed) {
 		struct pending_request *slot = find_free_slot(f);
 		struct job_output_request request;
+		const enum job_output_action action =
+			job_output_next(&f->reader, now_us(), poll_ms(f), slot ? &request : NULL);
 
-		switch (job_output_next(&f->reader, now_us(), poll_ms(f), slot ? &request : NULL)) {
+		switch (action) {
 		case OUTPUT_SEND:
 			must(slot != NULL);
 			slot->request = request;
@@ -291,17 +358,21 @@ static void drive_reader(struct follower *f)
 			release_earlier_worker(f);
 			announce_attempt(f);
 			print_early_output(f);
+			if (f->printer.buffering)
+				begin_tail_attempt(f);
 			break;
 		case OUTPUT_ATTEMPT_ENDED:
 			f->has_release = job_output_release(&f->reader, &f->release);
-			if (f->printer.buffering)
-				finish_tail(f);
 			break;
 		case OUTPUT_END:
-			f->reader_ended = true;
+		case OUTPUT_WAIT_FOR_JOB:
+			if (f->printer.buffering && f->tail.has_begun) {
+				finish_tail(f);
+				break;
+			}
+			f->reader_ended = action == OUTPUT_END;
 			return;
 		case OUTPUT_WAIT:
-		case OUTPUT_WAIT_FOR_JOB:
 			return;
 		}
 	}
@@ -586,7 +657,7 @@ static void follower_init(struct follower *f, struct client *c,
 			       .client = c,
 			       .selection = follow_selection(options),
 			       .progress.brief = !options->report_progress};
-	f->tail_bytes = f->selection.tail_bytes;
+	f->tail.bytes = f->selection.tail_bytes;
 	printer_init(&f->printer, options->timestamps, options->tail);
 	f->printer.label = options->label;
 	f->printer.notices = options->notices;
