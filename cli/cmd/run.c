@@ -162,6 +162,7 @@ static int follow_to_end(struct run *run, bool report_progress, bool label_ranks
 	const struct follow_options options = {.job = job,
 					       .until_end = true,
 					       .report_progress = report_progress,
+					       .caller_reports_failure = true,
 					       .report_waiting = true,
 					       .has_key = option_is_set(ctx->line, "--key"),
 					       .label_ranks = label_ranks,

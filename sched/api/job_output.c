@@ -259,16 +259,19 @@ static void report_dropped_end(struct job_output *r)
 
 /* --- failures --- */
 
-static void give_up(struct job_output *r, struct bytes reason, bool may_return)
+static void give_up_with(struct job_output *r, struct output_loss loss)
 {
-	const struct output_loss loss = {
-		.stream = STREAM_COUNT, .reason = reason, .is_temporary = may_return};
-
+	loss.stream = STREAM_COUNT;
 	if (is_recorded(r))
 		deliver_recorded_tails(r, loss);
 	else if (!is_step_recorded_as_silent(r))
 		r->sink.on_loss(r->sink.merge.context, &loss);
 	move_to(r, OUTPUT_DRAINED);
+}
+
+static void give_up(struct job_output *r, struct bytes reason, bool may_return)
+{
+	give_up_with(r, (struct output_loss){.reason = reason, .is_temporary = may_return});
 }
 
 static bool was_waited_for(const struct job_output *r)
@@ -312,12 +315,13 @@ static void give_up_unknown_attempt(struct job_output *r, struct bytes reason)
 			     (status->is_gang || r->attempts.at.step == status->step);
 	char text[2 * JOB_REASON_MAX];
 
-	if (is_last && job_status_lacks_output(status)) {
-		snprintf(text, sizeof(text), "its worker has none, and the job has failed: %s",
-			 status->reason);
-		reason = bytes_str(text);
+	if (!is_last || !job_status_lacks_output(status)) {
+		give_up(r, reason, false);
+		return;
 	}
-	give_up(r, reason, false);
+	snprintf(text, sizeof(text), "its worker has none, and the job has failed: %s",
+		 status->reason);
+	give_up_with(r, (struct output_loss){.reason = bytes_str(text), .is_job_failure = true});
 }
 
 /* The worker does not know an attempt whose assignment is on its way, that it has refused, or that has

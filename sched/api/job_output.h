@@ -23,7 +23,8 @@ struct output_loss {
 	uint32_t stream; /* STREAM_COUNT for an unknown amount of both */
 	uint64_t bytes;
 	struct bytes reason;
-	bool is_temporary; /* the worker may return */
+	bool is_temporary;   /* the worker may return */
+	bool is_job_failure; /* `reason` is that of the job's failure */
 };
 
 struct output_sink {

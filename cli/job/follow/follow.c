@@ -77,6 +77,7 @@ struct follower {
 	int failure_code; /* not EXIT_OK if following cannot go on; client->error has the message */
 	bool director_lost;
 	bool requeue_reported;
+	bool *failure_reported; /* shared by the tasks of a job; otherwise NULL */
 	struct job_progress progress;
 };
 
@@ -190,6 +191,11 @@ static void on_loss(void *context, const struct output_loss *loss)
 		f->output_has_gone |= !loss->is_temporary || f->status.worker_is_removed;
 	}
 	f->worker_is_silent = f->worker_is_silent || f->delay_reported;
+	if (loss->is_job_failure && f->failure_reported) {
+		if (*f->failure_reported)
+			return;
+		*f->failure_reported = true;
+	}
 	if (loss->stream == STREAM_COUNT)
 		snprintf(notice, sizeof(notice), "output unavailable: %.*s",
 			 BYTES_ARG(loss->reason));
@@ -780,6 +786,7 @@ static int follow_tasks(struct client *c, const struct follow_options *options, 
 		char step[12], label[32];
 	} *tasks = must_calloc(count, sizeof(*tasks));
 	struct follower *all = must_calloc(count, sizeof(*all));
+	bool failure_reported = options->caller_reports_failure;
 
 	for (uint32_t rank = 0; rank < count; rank++) {
 		struct task *task = &tasks[rank];
@@ -792,6 +799,7 @@ static int follow_tasks(struct client *c, const struct follow_options *options, 
 		task->options.label = options->label_ranks ? task->label : options->label;
 		task->options.quiet |= rank > 0;
 		follower_init(&all[rank], c, &task->options);
+		all[rank].failure_reported = &failure_reported;
 		all[rank].printer.whole_lines = task->options.label != NULL;
 	}
 	const int code = run_followers(all, count, out);

@@ -28,6 +28,7 @@ struct follow_options {
 	uint32_t attempt;     /* 0 for the latest */
 	bool skip_stream[STREAM_COUNT];
 	bool label_ranks; /* start the lines of a multi-node job with their task's rank */
+	bool caller_reports_failure; /* so the notices about a job's tasks need not give its reason */
 	bool timestamps;
 	FILE *files[STREAM_COUNT]; /* optional: instead of stdout and stderr */
 	FILE *notices;             /* optional: gets the notices of gaps instead of stderr */
