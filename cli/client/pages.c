@@ -60,6 +60,7 @@ int pages_next(struct pages *pages, struct client *c, struct table *page)
 	snprintf(pages->query.cursor, sizeof(pages->query.cursor), "%.*s", BYTES_ARG(page->next));
 	pages->done = page->next.len == 0;
 	pages->history_start_us = max_u64(pages->history_start_us, page->history_start_us);
+	pages->forgotten_count += page->forgotten_count;
 	const uint32_t wanted = pages->max_rows - pages->row_count;
 	if (pages->max_rows && page->row_count >= wanted) {
 		pages->has_more = !pages->done || page->row_count > wanted;

@@ -21,6 +21,7 @@ struct pages {
 	bool done;
 	bool has_more;             /* stopped at max_rows before the end */
 	uint64_t history_start_us; /* as in struct listing_cursor */
+	uint64_t forgotten_count;  /* likewise, over all pages */
 };
 
 /* These return the exit code, with the client's `error` set on failure. After the first page, they
@@ -31,5 +32,8 @@ struct pages {
 MUST_USE int pages_next(struct pages *pages, struct client *c, struct table *page);
 /* Read all pages into one encoded listing, which is valid until the next call. */
 MUST_USE int pages_read_all(struct pages *pages, struct client *c, struct bytes *listing);
+#define ADVICE_KEEP_ELEMENTS                                                                       \
+	"the settings history_jobs and history_failed_jobs limit how many are kept"
+
 /* After a listing of jobs from `since_us` on: warn if the history starts later. */
 void pages_warn_of_history(uint64_t history_start_us, uint64_t since_us);

@@ -92,6 +92,19 @@ static bool selects_ended_jobs(const struct command_line *line)
 	       option_is_set(line, "--state") || option_is_set(line, "--results");
 }
 
+/* A listing that has stopped at its limit is not meant to be whole. Returns the exit code. */
+static int report_forgotten_elements(const struct pages *pages)
+{
+	if (pages->forgotten_count == 0 || pages->has_more)
+		return EXIT_OK;
+	(void)fflush(stdout);
+	return fail(
+		EXIT_ERROR,
+		"this listing is incomplete: %llu of the array's elements have left the history; "
+		"`witan job show %s` counts all elements by outcome, and " ADVICE_KEEP_ELEMENTS,
+		(unsigned long long)pages->forgotten_count, pages->query.array);
+}
+
 static int run_jobs(struct command_context *ctx)
 {
 	const bool has_ids = ctx->line->argument_count > 0;
@@ -118,7 +131,7 @@ static int run_jobs(struct command_context *ctx)
 	if (code == EXIT_OK && is_single_table && pages.row_count == 0 && command_screen(ctx) &&
 	    !selects_ended_jobs(ctx->line))
 		puts("To include those that have ended, add --all");
-	return code;
+	return code == EXIT_OK ? report_forgotten_elements(&pages) : code;
 }
 
 const struct command jobs_command = {
@@ -126,7 +139,9 @@ const struct command jobs_command = {
 	.summary = "List waiting and running jobs",
 	.description = "Active jobs come first; with a filter, --limit or over 1000 jobs, the "
 		       "newest submission does. A table stops at 1000 jobs unless "
-		       "--limit is given; the other formats list all.\n"
+		       "--limit is given; the other formats list all. With --array, it exits with "
+		       "1 if elements "
+		       "in the selected states have left the history.\n"
 		       "The states are " STATE_NAMES ".",
 	.arguments = {{.name = "ID",
 		       .help = "List only these jobs, in this order, also if they have ended",

@@ -191,7 +191,8 @@ static void encode_columns(struct pack *p, const struct buffer *names, uint32_t 
 enum err listing_encode(struct listing_builder *listing, struct buffer *out)
 {
 	const bool extended = listing->paged || listing->data_column_count > 0;
-	const bool has_history_start = listing->history_start_us != 0;
+	const bool has_history = listing->history_start_us != 0 || listing->forgotten_count != 0;
+	const uint32_t history_fields = has_history ? 2 : 0;
 
 	must(listing->next_column == 0);
 	if (pack_err(&listing->pack) != OK)
@@ -199,7 +200,7 @@ enum err listing_encode(struct listing_builder *listing, struct buffer *out)
 	if (pack_err(&listing->data_pack) != OK)
 		return pack_err(&listing->data_pack);
 	struct pack p =
-		pack_message(out, extended ? EXTENDED_FIELDS + has_history_start : LISTING_FIELDS);
+		pack_message(out, extended ? EXTENDED_FIELDS + history_fields : LISTING_FIELDS);
 	encode_columns(&p, &listing->names, listing->column_count - listing->data_column_count,
 		       &listing->rows, listing->row_count);
 	if (!extended)
@@ -210,8 +211,10 @@ enum err listing_encode(struct listing_builder *listing, struct buffer *out)
 		pack_nil(&p);
 	encode_columns(&p, &listing->data_names, listing->data_column_count, &listing->data_rows,
 		       listing->row_count);
-	if (has_history_start)
+	if (has_history) {
 		pack_u64(&p, listing->history_start_us);
+		pack_u64(&p, listing->forgotten_count);
+	}
 	return pack_end(&p);
 }
 
@@ -340,6 +343,10 @@ enum err listing_cursor_init(struct bytes encoded, struct listing_cursor *cursor
 	}
 	if (n > EXTENDED_FIELDS) {
 		result.history_start_us = unpack_u64(&u);
+		known++;
+	}
+	if (n > EXTENDED_FIELDS + 1) {
+		result.forgotten_count = unpack_u32(&u);
 		known++;
 	}
 	if (unpack_end(&u, n - known) != OK)

@@ -33,6 +33,7 @@ struct listing_builder {
 	bool paged;
 	char next[LISTING_CURSOR_MAX + 1];
 	uint64_t history_start_us; /* as in struct listing_cursor */
+	uint32_t forgotten_count;  /* likewise */
 
 	/* For listing_add_row(). */
 	const struct column_view *view;
@@ -91,6 +92,9 @@ struct listing_cursor {
 	struct bytes next;
 	/* Of jobs: some that ended before this wall-clock time have left the history. 0: none is known to. */
 	uint64_t history_start_us;
+	/* Of jobs: elements that the request names and may select, but that have left the history. Each
+	 * counts on one page only. */
+	uint32_t forgotten_count;
 	uint32_t row_count;
 	uint32_t rows_started;
 	uint32_t cells_left; /* in the current row */

@@ -17,7 +17,8 @@ enum err table_decode(struct bytes encoded, struct table *table)
 				.data_column_count = reader.data_column_count,
 				.row_count = reader.row_count,
 				.next = reader.next,
-				.history_start_us = reader.history_start_us};
+				.history_start_us = reader.history_start_us,
+				.forgotten_count = reader.forgotten_count};
 	for (uint32_t i = 0; i < reader.column_count; i++) {
 		const struct bytes name = listing_column_name(&reader, i);
 

@@ -13,6 +13,7 @@ struct table {
 	struct listing_cell *cells; /* row-major */
 	struct bytes next;          /* as in struct listing_cursor */
 	uint64_t history_start_us;  /* likewise */
+	uint32_t forgotten_count;   /* likewise */
 	bool truncate_lines;        /* when rendering, clip lines to the terminal width */
 };
 

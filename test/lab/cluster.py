@@ -206,6 +206,12 @@ class Node(Host):
     def rows(self, *command):
         return [json.loads(line) for line in self.witan(*command, "-o", "jsonl").stdout.splitlines()]
 
+    def kept_elements(self, array: str) -> list[dict[str, Any]]:
+        """The rows of the elements that are still in the history."""
+        result = self.witan("jobs", "--all", "--array", array, "-o", "jsonl", code=None)
+        assert result.returncode == 0 or "have left the history" in result.stderr, result
+        return [json.loads(line) for line in result.stdout.splitlines()]
+
     def status(self):
         return self.rows("status")[0]
 

@@ -10,7 +10,7 @@ import warnings
 from typing import Any, Iterable, Iterator, Mapping, Sequence
 
 from . import files, job_sets, tables
-from .errors import ApiError, IncompleteOutputError, JobError
+from .errors import ApiError, IncompleteOutputError, JobError, WitanError
 from .https import HttpsTransport
 from .job import Job, Result, describe_failure
 from .local import LocalTransport
@@ -166,8 +166,15 @@ class Client:
         return Job(self._transport, job_id)
 
     def jobs(self, **filters: Any) -> Iterator[dict[str, Any]]:
-        """The jobs that match filters such as `state`, `name` and `array`."""
-        return self._transport.items("/v1/jobs", **{"limit": PAGE_MAX, **filters})
+        """The jobs that match filters such as `state`, `name` and `array`.
+
+        After the last element of an `array`, raises WitanError if others have left the history.
+        """
+        for page in self._transport.pages("/v1/jobs", **{"limit": PAGE_MAX, **filters}):
+            yield from page["items"]
+            if missing := page.get("missing"):
+                raise WitanError(f"this listing is incomplete: {missing} of the elements of array {filters['array']} "
+                                 "have left the history; its status() counts all elements by outcome")
 
     def _list_jobs(self, jobs: Iterable[Job | str]) -> list[Job]:
         if isinstance(jobs, str):

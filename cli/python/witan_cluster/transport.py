@@ -288,10 +288,14 @@ class Transport(ABC):
         return self.call("GET", with_query(path, parameters))
 
     def items(self, path: str, **parameters: Any) -> Iterator[dict[str, Any]]:
+        for page in self.pages(path, **parameters):
+            yield from page["items"]
+
+    def pages(self, path: str, **parameters: Any) -> Iterator[dict[str, Any]]:
         cursor = None
         while True:
             page = self.get(path, cursor=cursor, **parameters)
-            yield from page["items"]
+            yield page
             if not (cursor := page["next_cursor"]):
                 return
 

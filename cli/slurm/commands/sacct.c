@@ -280,21 +280,26 @@ static const char *describe_partial_arrays(const struct slurm_jobs *jobs)
 			  slurm_printf("and %u more", jobs->partial.count - numbers.count));
 	return slurm_printf(
 		"this listing is incomplete: %s of the elements of %s %s have left the history; "
-		"`witan job show n%u` counts all elements by outcome, and the settings "
-		"history_jobs and history_failed_jobs limit how many are kept",
+		"`witan job show n%u` counts all elements by outcome, and " ADVICE_KEEP_ELEMENTS,
 		slurm_decimal(jobs->partial.element_count),
 		numbers.count == 1 ? "the array" : "the arrays", words_join(&numbers, ", "),
 		jobs->partial.numbers[0]);
 }
 
-/* --jobs asks for whole arrays, and any other listing for what the history holds. No rows can stand in
- * for the elements that have left it: an array only counts them, without their indexes, times or
+/* --jobs asks for all that it names, and any other listing for what the history holds. No rows can stand
+ * in for the elements that have left it: an array only counts them, without their indexes, times or
  * nodes. Returns the exit code. */
 static int report_missing_jobs(const struct slurm_jobs *jobs, struct period period)
 {
+	if (jobs->ids && jobs->partial.count > 0)
+		return slurm_fail("%s", describe_partial_arrays(jobs));
+	if (jobs->forgotten_count > 0)
+		return slurm_fail(
+			"this listing is incomplete: %s of the named elements ended and left "
+			"the history; " ADVICE_KEEP_ELEMENTS,
+			slurm_decimal(jobs->forgotten_count));
 	if (jobs->ids)
-		return jobs->partial.count > 0 ? slurm_fail("%s", describe_partial_arrays(jobs))
-					       : 0;
+		return 0;
 	pages_warn_of_history(jobs->history_start_us, period.start_us);
 	if (jobs->partial.count > 0)
 		fail(0, "warning: %s", describe_partial_arrays(jobs));

@@ -132,7 +132,7 @@ static void read_listing(struct job_pages *pages, struct bytes references)
 			continue;
 		}
 		has_previous_director = slurm_client()->error_kind == RPC_ERROR_UNSUPPORTED;
-		if (has_previous_director || pages->references.count == 1)
+		if (has_previous_director)
 			break;
 		if (request.skips_unknown)
 			exit(slurm_fail("%s", slurm_client()->error));
@@ -140,6 +140,7 @@ static void read_listing(struct job_pages *pages, struct bytes references)
 		encode_request(&request, &arguments, &listing);
 	}
 	pages->history_start_us = listing.history_start_us;
+	pages->forgotten_count += listing.forgotten_count;
 }
 
 void job_pages_read(struct job_pages *pages)

@@ -24,6 +24,7 @@ struct job_pages {
 	void *context;
 
 	uint64_t history_start_us; /* as in struct listing_cursor */
+	uint64_t forgotten_count;  /* as in struct pages */
 };
 
 /* References to unknown jobs are left out. Exits after an error, when rows may have been handled. */

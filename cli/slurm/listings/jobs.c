@@ -510,6 +510,7 @@ static bool read_rows(struct reader *r, const struct words *ids)
 	end_array(r);
 	free(r->elements);
 	jobs->history_start_us = pages.history_start_us;
+	jobs->forgotten_count += pages.forgotten_count;
 	return r->has_row || !r->has_one_id || look_up(jobs, pages.references.items[0]);
 }
 

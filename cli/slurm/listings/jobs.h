@@ -57,6 +57,7 @@ struct slurm_jobs {
 		uint32_t count, numbers[SLURM_PARTIAL_ARRAYS_NAMED];
 		uint64_t element_count;
 	} partial; /* the arrays of which elements have left the history, if ended jobs are wanted */
+	uint64_t forgotten_count;  /* likewise, the single elements among `ids` that have left it */
 	uint64_t history_start_us; /* as in struct listing_cursor */
 };
 

@@ -46,10 +46,11 @@ struct api_operation {
 
 	/* With none of `response`, `response_type` and `events`, the status is 204. */
 	const struct api_schema *response;
-	bool is_list;  /* the response is {items, next_cursor} */
-	bool is_array; /* the response is a bare array */
-	bool creates;  /* the status is 201 */
-	bool warns;    /* a 204 may have API_WARNING_HEADER, from a job_set_response */
+	bool is_list;        /* the response is {items, next_cursor} */
+	bool counts_missing; /* and has `missing` too */
+	bool is_array;       /* the response is a bare array */
+	bool creates;        /* the status is 201 */
+	bool warns;          /* a 204 may have API_WARNING_HEADER, from a job_set_response */
 	const char *response_type;
 	const struct api_event *events; /* ends with an entry without a name */
 };

@@ -1,5 +1,6 @@
 /* Operations that list, show, explain, wait for and control jobs. */
 #include "net/http/api/jobs.h"
+#include "net/http/api/render.h"
 
 #include "net/http/api/operations.h"
 #include "net/http/api/page.h"
@@ -75,12 +76,27 @@ struct listing_query jobs_filter_query(const struct api_call *call)
 	return query;
 }
 
+static void respond_with_jobs(struct api_call *call, struct bytes body)
+{
+	struct listing_cursor listing;
+
+	if (listing_cursor_init(body, &listing) != OK) {
+		api_fail_bad_response(call);
+		return;
+	}
+	exchange_respond_json(call->x, 200,
+			      json_pack("{s:o,s:o?,s:I}", "items",
+					api_listing_rows(body, &job_summary_schema), "next_cursor",
+					api_listing_cursor(body), "missing",
+					(json_int_t)listing.forgotten_count));
+}
+
 static void list_jobs(struct api_call *call)
 {
 	const struct job_list_request request = {.all = true, .all_elements = true};
 
 	page_request(call, job_list_request_encode(&request, api_arguments(call)),
-		     jobs_filter_query(call), api_respond_result);
+		     jobs_filter_query(call), respond_with_jobs);
 }
 
 const struct api_operation api_job_list = {
@@ -91,6 +107,7 @@ const struct api_operation api_job_list = {
 	.query = &job_filter_schema,
 	.response = &job_summary_schema,
 	.is_list = true,
+	.counts_missing = true,
 };
 
 static void forward_reference(struct api_call *call)

@@ -196,11 +196,15 @@ static json_t *request_body(struct generator g, const struct api_operation *oper
 
 /* --- responses --- */
 
-static json_t *list_schema(struct generator g, const struct api_schema *item)
+static json_t *list_schema(struct generator g, const struct api_operation *operation)
 {
+	const struct api_field missing = FIELD("missing", INTEGER,
+					       "With `array`, on the last page: the elements in "
+					       "the selected states that have left the history");
 	const struct api_field fields[] = {
-		FIELD("items", OBJECT, "One page", .schema = item, .list = true),
+		FIELD("items", OBJECT, "One page", .schema = operation->response, .list = true),
 		FIELD("next_cursor", STRING, "The `cursor` of the next page; null after the last"),
+		operation->counts_missing ? missing : (struct api_field){0},
 		{0},
 	};
 
@@ -231,7 +235,7 @@ static json_t *success_content(struct generator g, const struct api_operation *o
 			       json_pack("{s:s,s:o}", "type", "array", "items",
 					 schema_reference(g, operation->response)));
 	return content("application/json", operation->is_list
-						   ? list_schema(g, operation->response)
+						   ? list_schema(g, operation)
 						   : schema_reference(g, operation->response));
 }
 

@@ -8,6 +8,24 @@
 #include "sched/director/rpc/job_scan_backward.h"
 #include "sched/director/rpc/job_scan_forward.h"
 
+/* Of such elements, an array knows only the outcome. They have no results. */
+static uint32_t count_forgotten_elements(const struct director *d, const struct job_filter *filter)
+{
+	const struct array_progress *progress =
+		&job_index_as_array(&d->jobs, filter->array)->progress;
+	uint32_t count = 0;
+
+	if (filter->query->uses_result_quota)
+		return 0;
+	if (filter->states & 1u << JOB_DONE)
+		count += progress->succeeded;
+	if (filter->states & (1u << JOB_FAILED | 1u << JOB_ABORTED))
+		count += progress->failed - progress->cancelled_count;
+	if (filter->states & 1u << JOB_CANCELLED)
+		count += progress->cancelled_count;
+	return count;
+}
+
 bool job_listing_fill_page(struct director *d, struct listing_page *page,
 			   const struct job_list_request *args, const struct job_entry *array,
 			   const struct reply_target *reply)
@@ -18,7 +36,12 @@ bool job_listing_fill_page(struct director *d, struct listing_page *page,
 	page->listing.history_start_us = retention_history_start_us(d);
 	if (args->expands_arrays || args->jobs.len > 0)
 		return job_scan_forward(d, &scan, reply);
-	return job_scan_backward(d, &scan, reply);
+	if (!job_scan_backward(d, &scan, reply))
+		return false;
+	/* The last page counts them, because more can leave the history until then. */
+	if (array && !listing_page_has_ended(page))
+		page->listing.forgotten_count = count_forgotten_elements(d, &scan.filter);
+	return true;
 }
 
 /* --- The overview --- */

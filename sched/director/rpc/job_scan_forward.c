@@ -254,12 +254,16 @@ static bool offer_named(struct scan *scan, uint64_t place, struct bytes item,
 	AUTO_JOB_VIEW view = {0};
 
 	snprintf(reference, sizeof(reference), "%.*s", BYTES_ARG(item));
-	const bool is_found = scan->filter->args->skips_unknown
-				      ? job_lookup_number(scan->d, reference, &view)
-				      : job_lookup_view(scan->d, reference, &view, reply);
+	enum job_presence presence = JOB_IS_FOUND;
 
-	if (!is_found && !scan->filter->args->skips_unknown)
+	if (scan->filter->args->skips_unknown)
+		presence = job_lookup_number(scan->d, reference, &view);
+	else if (!job_lookup_view(scan->d, reference, &view, reply))
 		return false;
+	const bool is_found = presence == JOB_IS_FOUND;
+
+	if (presence == JOB_IS_FORGOTTEN_ELEMENT && scan->filter->lists_ended)
+		scan->base->page->listing.forgotten_count++;
 	scan->filter->cost += scan->d->searched_count - searched_before;
 	if (!is_found || job_is_element(&view.job)) /* its number was looked for in every array */
 		scan->filter->cost += scan->d->jobs.arrays.capacity / JOB_FILTER_RECORD_COST;

@@ -440,7 +440,8 @@ bool job_lookup_view(struct director *d, const char *text, struct job_view *view
 	return read_view(d, entry, index, view, reply);
 }
 
-bool job_lookup_number(const struct director *d, const char *text, struct job_view *view)
+enum job_presence job_lookup_number(const struct director *d, const char *text,
+				    struct job_view *view)
 {
 	const char *dot = strchr(text, '.');
 	char base[JOB_REF_LEN + 1];
@@ -448,15 +449,17 @@ bool job_lookup_number(const struct director *d, const char *text, struct job_vi
 
 	if (!bytes_to_string(bytes_before(bytes_str(text), '.'), base, sizeof(base)) ||
 	    !job_number_parse(base, &number))
-		return false;
+		return JOB_IS_UNKNOWN;
 	struct numbered_job found = match_number(d, number);
 
 	if (dot) {
 		found.array = found.entry ? job_index_as_array(&d->jobs, found.entry) : NULL;
 		if (!found.array || !parse_index(found.array, dot + 1, &found.index))
-			return false;
+			return JOB_IS_UNKNOWN;
 	}
 	if (found.array)
 		found.entry = match_element(d, found.array, found.index, &unstarted);
-	return found.entry && job_view_read(d, found.entry, unstarted, view);
+	if (!found.entry)
+		return found.array ? JOB_IS_FORGOTTEN_ELEMENT : JOB_IS_UNKNOWN;
+	return job_view_read(d, found.entry, unstarted, view) ? JOB_IS_FOUND : JOB_IS_UNKNOWN;
 }

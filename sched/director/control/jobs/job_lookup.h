@@ -18,6 +18,12 @@
 #include "sched/director/model/job_index.h"
 #include "sched/director/model/pending_batch.h"
 
+enum job_presence {
+	JOB_IS_FOUND,
+	JOB_IS_UNKNOWN,
+	JOB_IS_FORGOTTEN_ELEMENT, /* it has left the history, and its array has not */
+};
+
 struct director;
 
 /* Find the job that `text` names. On NULL the error response has been sent or deferred, and
@@ -33,6 +39,7 @@ struct job_entry *job_lookup_or_array(struct director *d, const char *text, uint
 bool job_lookup_view(struct director *d, const char *text, struct job_view *view,
 		     const struct reply_target *reply);
 /* The same for nNUMBER and nNUMBER.INDEX only, and without a response. */
-bool job_lookup_number(const struct director *d, const char *text, struct job_view *view);
+enum job_presence job_lookup_number(const struct director *d, const char *text,
+				    struct job_view *view);
 /* Whether the job with the number 1 has left the history. */
 bool job_lookup_first_job_is_gone(const struct director *d);
