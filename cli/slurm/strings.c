@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <inttypes.h>
+#include <search.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -138,6 +139,36 @@ bool words_contain(const struct words *words, const char *word)
 		if (strcmp(words->items[i], word) == 0)
 			return true;
 	return false;
+}
+
+static int compare_words(const void *left, const void *right)
+{
+	return strcmp(left, right);
+}
+
+bool word_set_contains(const struct word_set *set, const char *word)
+{
+	return tfind(word, &set->tree, compare_words) != NULL;
+}
+
+bool word_set_add(struct word_set *set, const char *word)
+{
+	if (word_set_contains(set, word))
+		return false;
+	const void *node = tsearch(word, &set->tree, compare_words);
+
+	must(node);
+	return true;
+}
+
+static void leave_word(void *)
+{
+}
+
+void word_set_fini(struct word_set *set)
+{
+	tdestroy(set->tree, leave_word);
+	set->tree = NULL;
 }
 
 bool slurm_parse_number(const char *text, uint32_t *out)

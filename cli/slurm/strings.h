@@ -31,6 +31,16 @@ bool words_have_empty(const char *text, const char *separator);
 const char *words_join(const struct words *words, const char *separator);
 bool words_contain(const struct words *words, const char *word);
 
+/* Starts zeroed, and borrows its words. */
+struct word_set {
+	void *tree;
+};
+
+/* Returns false if the set has the word already. */
+bool word_set_add(struct word_set *set, const char *word);
+bool word_set_contains(const struct word_set *set, const char *word);
+void word_set_fini(struct word_set *set);
+
 /* Digits only. Unlike text_to_u32(), this accepts leading zeros. */
 bool slurm_parse_number(const char *text, uint32_t *out);
 

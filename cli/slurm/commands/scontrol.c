@@ -26,6 +26,7 @@ const struct slurm_option scontrol_options[] = {
 
 struct change {
 	const char *id;             /* for messages */
+	uint32_t held_array;        /* for a release: the array that holds this element, or 0 */
 	struct job_set_request set; /* its `prefix` is the job, whatever the verb */
 };
 
@@ -53,6 +54,16 @@ static void add_action(struct changes *changes, const char *id)
 	(void)add_change(changes, id, slurm_job_reference(id));
 }
 
+/* A folded row stands for its array. */
+static void add_row_action(struct changes *changes, const struct slurm_job *row)
+{
+	const char *id = row->is_folded ? slurm_decimal(row->number) : slurm_job_id(row);
+	struct change *change = add_change(changes, id, slurm_printf("n%u", row->number));
+
+	if (row->is_held_by_array && !row->is_folded && !strcmp(changes->verb, "release"))
+		change->held_array = row->array_number;
+}
+
 /* A job that starts just before a hold still runs, because a stop waits for the step's end. */
 static enum err encode_change(void *context, uint32_t item, struct buffer *arguments)
 {
@@ -72,8 +83,13 @@ static bool handle_change(void *context, uint32_t item, const struct rpc_respons
 {
 	struct changes *changes = context;
 	const char *id = changes->items[item].id;
+	const uint32_t held_array = changes->items[item].held_array;
 
-	if (response->code != EXIT_OK)
+	if (response->kind == RPC_ERROR_CONFLICT && held_array)
+		changes->code = slurm_fail("cannot release job %s: its array is held as a whole; "
+					   "to release all its elements, run `scontrol release %u`",
+					   id, held_array);
+	else if (response->code != EXIT_OK)
 		changes->code = slurm_fail("cannot %s job %s: %s", changes->verb, id,
 					   slurm_copy(response->error));
 	/* A release warns of an array's held elements, which later items release. */
@@ -260,10 +276,31 @@ static int add_job(struct changes *changes, const struct named_rows *rows, const
 		if (limit)
 			code |= add_time_limit(changes, jobs.items[row], limit);
 		else if (jobs.items[row]->state == SLURM_PENDING)
-			add_action(changes, slurm_decimal(jobs.items[row]->number));
+			add_row_action(changes, jobs.items[row]);
 	/* The hold of an array's unstarted elements also applies to those that are requeued. */
 	if (!strcmp(verb, "hold") && !has_unstarted)
 		code |= refuse_to_hold_started(&jobs);
+	return code;
+}
+
+/* An id that comes again is skipped, unless it prints an error again. A second requeue may do so. */
+static int add_jobs(struct changes *changes, const struct named_rows *rows, const struct words *ids,
+		    const char *limit)
+{
+	struct word_set added = {0};
+	int code = 0;
+
+	for (uint32_t i = 0; i < ids->count; i++) {
+		const char *reference = slurm_job_reference(ids->items[i]);
+
+		if (word_set_contains(&added, reference))
+			continue;
+		if (add_job(changes, rows, ids->items[i], limit) != 0)
+			code = 1;
+		else if (changes->method != RPC_JOB_REQUEUE)
+			(void)word_set_add(&added, reference);
+	}
+	word_set_fini(&added);
 	return code;
 }
 
@@ -288,8 +325,7 @@ static int change_jobs(const char *verb, const char *list, const char *limit)
 		words_add(&valid, ids.items[valid.count]);
 	const struct named_rows rows = read_named_rows(&valid, states);
 
-	for (uint32_t i = 0; i < valid.count; i++)
-		code |= add_job(&changes, &rows, valid.items[i], limit);
+	code |= add_jobs(&changes, &rows, &valid, limit);
 	code |= send_changes(&changes);
 	if (valid.count < ids.count)
 		return slurm_fail("Invalid job id %s", ids.items[valid.count]);

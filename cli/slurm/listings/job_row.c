@@ -103,8 +103,8 @@ static void read_state(struct slurm_row row, struct slurm_job *job)
 			job->state = by_state[i].state;
 			job->reason = by_state[i].reason;
 		}
-	job->is_held =
-		strcmp(state, job_state_name(JOB_STOPPED)) == 0 || wait == WAIT_CAUSE_ARRAY_STOPPED;
+	job->is_held_by_array = wait == WAIT_CAUSE_ARRAY_STOPPED;
+	job->is_held = strcmp(state, job_state_name(JOB_STOPPED)) == 0 || job->is_held_by_array;
 	if (job->is_held)
 		job->reason = by_state[JOB_STOPPED].reason;
 	else if (by_wait[wait])

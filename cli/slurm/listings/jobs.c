@@ -492,14 +492,17 @@ static bool read_rows(struct reader *r, const struct words *ids)
 {
 	struct slurm_jobs *jobs = r->jobs;
 	struct job_pages pages = {.handle = handle_row, .context = r};
+	struct word_set seen = {0};
 
 	for (uint32_t i = 0; i < ids->count; i++) {
 		const char *reference = slurm_job_reference(ids->items[i]);
 
 		if (!reference)
 			exit(slurm_fail("Invalid job id %s", ids->items[i]));
-		words_add(&pages.references, reference);
+		if (word_set_add(&seen, reference))
+			words_add(&pages.references, reference);
 	}
+	word_set_fini(&seen);
 	r->has_one_id = ids->count == 1;
 	r->names = words_split(jobs->names, ",");
 	r->partitions = words_split(jobs->partitions, ",");

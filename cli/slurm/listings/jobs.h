@@ -21,6 +21,7 @@ struct slurm_job {
 	uint32_t array_number; /* 0 unless it is part of an array */
 	const char *indexes;   /* `3`, or `3-9%2` if `is_folded` */
 	bool is_folded, is_unstarted, is_held;
+	bool is_held_by_array;
 	enum slurm_state state;
 	const char *name, *user, *reason, *partition;
 	const char *worker, *step_workers; /* see slurm_job_nodes() */

@@ -184,6 +184,16 @@ static struct listing_cell exit_code(const struct job *job)
 		       cell_number((uint64_t)job->exit_code));
 }
 
+/* The entry of an element without a record is that of its array. */
+static bool is_held_by_array(const struct job_row *row)
+{
+	if (row->job->state != JOB_STOPPED || !job_is_element(row->job))
+		return false;
+	if (job_index_as_array(&row->d->jobs, row->entry))
+		return row->entry->state == JOB_STOPPED;
+	return job_index_in_stopped_array(&row->d->jobs, row->entry);
+}
+
 static void find_wait(struct job_row *row)
 {
 	const struct job *job = row->job;
@@ -191,6 +201,8 @@ static void find_wait(struct job_row *row)
 
 	if (job->state == JOB_QUEUED && !has_only_running_elements)
 		row->wait_cause = wait_reason_find(row->d, row->entry, row->wait_text);
+	else if (is_held_by_array(row))
+		row->wait_cause = WAIT_CAUSE_ARRAY_STOPPED;
 	else if (job->end_reason == END_REASON_UNMET_DEPENDENCY)
 		row->wait_cause = WAIT_CAUSE_UNMET_DEPENDENCY;
 	else if (job->end_reason == END_REASON_UNMET_ELEMENT)
