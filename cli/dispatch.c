@@ -139,9 +139,12 @@ static int run_command_line(struct command_context *ctx)
 static int resolve_and_run(struct command_context *ctx, struct command_line *line,
 			   struct job_find_response **found_jobs)
 {
-	const int code = job_names_resolve(line, ctx->client, found_jobs);
+	int skipped_code;
+	int code = job_names_resolve(line, ctx->client, found_jobs, &skipped_code);
 
-	return code == EXIT_OK ? run_command_line(ctx) : code;
+	if (code == EXIT_OK)
+		code = run_command_line(ctx);
+	return code == EXIT_OK ? skipped_code : code;
 }
 
 static int parse_and_run(const struct command *root, struct target *target, int argc, char **argv)

@@ -52,7 +52,8 @@ struct command_argument {
 	uint32_t max_count; /* if not 0, the last argument may repeat up to this many times */
 	enum value_kind kind;
 	bool optional;
-	bool verbatim; /* takes the next word even if it starts with `-` */
+	bool verbatim;        /* takes the next word even if it starts with `-` */
+	bool skips_bad_names; /* of jobs: the command runs with the other words, and then fails */
 };
 
 /* How a command uses the node configuration. */

@@ -12,7 +12,10 @@
 struct search {
 	const char ***names;
 	struct job_find_response *found;
-	/* Of the first name that has no job. Until then, `failed_item` is the number of names. */
+	uint32_t
+		skippable_count; /* the names that come first, and may be left out if they are bad */
+	int skipped_code;
+	/* Of the first other name that has no job. Until then, `failed_item` is the number of names. */
 	uint32_t failed_item;
 	int code;
 	char error[RPC_ERROR_MAX + 1];
@@ -65,6 +68,17 @@ static enum err encode_name(void *context, uint32_t item, struct buffer *argumen
 	return job_find_request_encode(&request, arguments);
 }
 
+/* As for an id, an unknown name is an error, and an ambiguous one is a usage error. */
+static bool skip_if_bad(struct search *search, uint32_t item, const struct rpc_response *response)
+{
+	if (item >= search->skippable_count || response->code != EXIT_USAGE ||
+	    response->kind == RPC_ERROR_UNSUPPORTED)
+		return false;
+	search->skipped_code = fail(response->kind == RPC_ERROR_NOT_FOUND ? EXIT_ERROR : EXIT_USAGE,
+				    "%.*s", BYTES_ARG(response->error));
+	return true;
+}
+
 static bool handle_name(void *context, uint32_t item, const struct rpc_response *response)
 {
 	struct search *search = context;
@@ -73,7 +87,7 @@ static bool handle_name(void *context, uint32_t item, const struct rpc_response 
 			      job_find_response_decode(response->body, found) == OK &&
 			      job_word_is_reference(found->reference);
 
-	if (is_found || item > search->failed_item)
+	if (is_found || item > search->failed_item || skip_if_bad(search, item, response))
 		return true;
 	search->failed_item = item;
 	search->code = response->code == EXIT_OK ? EXIT_ERROR : response->code;
@@ -109,6 +123,10 @@ static int find_jobs(const struct client *c, struct search *search, uint32_t cou
 	for (uint32_t i = 0; i < search->failed_item; i++) {
 		const char *reference = search->found[i].reference;
 
+		if (!reference[0]) {
+			*search->names[i] = NULL;
+			continue;
+		}
 		fail(EXIT_OK, "%s is %.8s%s", *search->names[i], reference,
 		     reference + job_word_base_len(reference));
 		*search->names[i] = reference;
@@ -116,16 +134,41 @@ static int find_jobs(const struct client *c, struct search *search, uint32_t cou
 	return search->code == EXIT_OK ? EXIT_OK : fail(search->code, "%s", search->error);
 }
 
+static uint32_t count_skippable_names(const struct command_line *line)
+{
+	const struct command_argument *argument = &line->command->arguments[0];
+	uint32_t count = 0;
+
+	for (uint32_t i = 0; argument->skips_bad_names && i < line->argument_count; i++)
+		count += is_name(argument->kind, line->arguments[i]);
+	return count;
+}
+
+static void remove_skipped_names(struct command_line *line)
+{
+	uint32_t kept = 0;
+
+	for (uint32_t i = 0; i < line->argument_count; i++)
+		if (line->arguments[i])
+			line->arguments[kept++] = line->arguments[i];
+	line->argument_count = kept;
+}
+
 int job_names_resolve(struct command_line *line, const struct client *c,
-		      struct job_find_response **storage)
+		      struct job_find_response **storage, int *skipped_code)
 {
 	const char ***names =
 		must_calloc(line->argument_count + line->option_count + 1, sizeof(*names));
 	const uint32_t count = list_names(line, names);
 
 	*storage = must_calloc(count + 1, sizeof(**storage));
-	const int code = find_jobs(c, &(struct search){.names = names, .found = *storage}, count);
+	struct search search = {
+		.names = names, .found = *storage, .skippable_count = count_skippable_names(line)};
+	const int code = find_jobs(c, &search, count);
 
 	free(names);
-	return code;
+	remove_skipped_names(line);
+	*skipped_code = search.skipped_code;
+	/* Without any word, the command would select all jobs. */
+	return code == EXIT_OK && line->argument_count == 0 ? search.skipped_code : code;
 }

@@ -9,6 +9,7 @@
 #include "sched/api/job_names.h"
 
 /* `line` then borrows from `*storage`, which the caller frees in either case. Makes no request if the
- * line has no name. Prints any error and returns the exit code. */
+ * line has no name. Prints any error and returns the exit code. `*skipped_code` is that for
+ * the names that were only removed from `line`; see skips_bad_names. */
 int job_names_resolve(struct command_line *line, const struct client *c,
-		      struct job_find_response **storage);
+		      struct job_find_response **storage, int *skipped_code);
