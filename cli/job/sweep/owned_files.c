@@ -27,7 +27,15 @@ int owned_create_file(int parent, const char *name)
 
 int owned_open_directory(int parent, const char *name)
 {
-	const bool is_new = mkdirat(parent, name, 0777) == 0;
+	return owned_open_directory_like(parent, name, -1);
+}
+
+int owned_open_directory_like(int parent, const char *name, int model)
+{
+	struct stat st;
+	const mode_t mode =
+		model >= 0 && fstat(model, &st) == 0 ? (st.st_mode & 0777) | 0700 : 0777;
+	const bool is_new = mkdirat(parent, name, mode) == 0;
 
 	if (!is_new && errno != EEXIST)
 		return -1;

@@ -7,6 +7,8 @@ void owned_give_to_owner(int fd, int parent);
 int owned_create_file(int parent, const char *name);
 /* Creates it if it does not exist. Follows no link. */
 int owned_open_directory(int parent, const char *name);
+/* The same, but a new one has the permissions of `model`, if that descriptor is not -1. */
+int owned_open_directory_like(int parent, const char *name, int model);
 /* Whether anything has that path, even a link that leads nowhere. */
 bool name_exists_at(int parent, const char *path);
 /* A link is not the same as its target. */

@@ -65,26 +65,46 @@ static bool hash_file(int parent, const char *path, struct id *out)
 }
 
 /* Follows no link. Returns -1 with errno set. */
-static int open_parent(int base, const char *root, const char *name,
-		       int (*open_one)(int parent, const char *name))
+static int open_parent(int base, const char *root, const char *name)
 {
 	struct results_path path = results_path(root, name);
 	char *rest = path.s;
-	int fd = open_one(base, strsep(&rest, "/"));
+	int fd = directory_open(base, strsep(&rest, "/"));
 
 	while (fd >= 0 && strchr(rest, '/')) {
 		AUTO_FD parent = fd;
 
-		fd = open_one(parent, strsep(&rest, "/"));
+		fd = directory_open(parent, strsep(&rest, "/"));
 	}
+	return fd;
+}
+
+/* The same below `to_root`, but it creates the missing directories, with the permissions that they have
+ * below `from_root`. */
+static int create_parent(int base, const char *from_root, const char *to_root, const char *name)
+{
+	struct results_path path = results_path(to_root, name);
+	char *rest = path.s;
+	int model = directory_open(base, from_root);
+	int fd = owned_open_directory(base, strsep(&rest, "/"));
+
+	while (fd >= 0 && strchr(rest, '/')) {
+		const char *component = strsep(&rest, "/");
+		AUTO_FD parent = fd;
+		AUTO_FD parent_model = model;
+
+		model = directory_open(parent_model, component);
+		fd = owned_open_directory_like(parent, component, model);
+	}
+	fd_close(model);
 	return fd;
 }
 
 /* Never replaces a file. Sets errno on failure. */
 static bool move_file(int base, const char *from_root, const char *to_root, const char *name)
 {
-	AUTO_FD from = open_parent(base, from_root, name, directory_open);
-	AUTO_FD to = from >= 0 ? open_parent(base, to_root, name, owned_open_directory) : -1;
+	AUTO_FD from = open_parent(base, from_root, name);
+	AUTO_FD to = from >= 0 ? create_parent(base, from_root, to_root, name) : -1;
 	const char *last = basename(name);
 
 	if (to < 0)
@@ -139,8 +159,7 @@ static bool is_empty_directory(int parent, const char *path)
 /* Sets errno on failure. */
 static bool move_directory_to_tree(int base, const char *root, const char *name)
 {
-	AUTO_FD parent = open_parent(base, TREE, name, owned_open_directory);
-	AUTO_FD directory = parent >= 0 ? owned_open_directory(parent, basename(name)) : -1;
+	AUTO_FD directory = create_parent(base, root, TREE, results_path(name, "entry").s);
 
 	if (directory < 0)
 		return false;
@@ -150,7 +169,7 @@ static bool move_directory_to_tree(int base, const char *root, const char *name)
 /* It stays if anything has been put into it. */
 static void remove_directory_from_tree(int base, const char *name)
 {
-	AUTO_FD parent = open_parent(base, TREE, name, directory_open);
+	AUTO_FD parent = open_parent(base, TREE, name);
 
 	if (parent >= 0 && unlinkat(parent, basename(name), AT_REMOVEDIR) == 0)
 		remove_empty_parents(base, TREE, name);
@@ -214,7 +233,7 @@ static bool drop_if_delivered(const struct results_directory *d, const struct re
 {
 	const int error = errno;
 	const char *last = basename(file->name);
-	AUTO_FD parent = open_parent(d->fd, TREE, file->name, directory_open);
+	AUTO_FD parent = open_parent(d->fd, TREE, file->name);
 	struct stat st;
 	struct id hash;
 	const bool is_delivered = parent >= 0 &&
@@ -292,10 +311,14 @@ int results_tree_deliver(struct results_directory *d, struct bytes entries)
 		const bool has_directory = name_exists_at(d->fd, entry.name);
 
 		while (code == EXIT_OK && tree_files_next(&entry.tree_files, &file)) {
+			const bool waits = has_directory && is_waiting(d, &entry, file.name);
 			/* A directory may have left the tree with another row that had it too. */
-			const bool is_due = is_directory(&file) ||
-					    (claim_name(d, &rows_by_name, file.name, entry.index) &&
-					     has_directory && is_waiting(d, &entry, file.name));
+			const bool is_due =
+				is_directory(&file)
+					? waits || !name_exists_at(d->fd,
+								   results_path(TREE, file.name).s)
+					: claim_name(d, &rows_by_name, file.name, entry.index) &&
+						  waits;
 
 			if (is_due)
 				code = deliver_file(d, &entry, &file);
