@@ -61,6 +61,18 @@ static bool has_other_placeholder(const struct next_stage *stage, struct bytes t
 	return false;
 }
 
+/* The inputs after an earlier stage's directory are its metrics, whose names a later one often has too. */
+static bool uses_earlier_metric(const struct next_stage *stage)
+{
+	const struct columns *inputs = stage->inputs;
+
+	for (uint32_t i = columns_find(inputs, BYTES(INPUT_PREFIX DIRECTORY_COLUMN)) + 1;
+	     i < inputs->count; i++)
+		if (uses_metric(stage, inputs->names[i]))
+			return true;
+	return false;
+}
+
 /* The names of lost metrics are unknown. The usual check refuses a variable that is no column's. */
 static bool may_use_metrics(const struct next_stage *stage)
 {
@@ -78,15 +90,16 @@ static bool may_use_metrics(const struct next_stage *stage)
 	       has_other_placeholder(stage, stage->other_uses);
 }
 
-/* The position of the metric that has had to give way to this input, or ID_MAP_NONE. */
+/* The position of the metric that has had to give way to this input, or ID_MAP_NONE. It has more
+ * than one prefix if an input has taken that name too. */
 static uint32_t find_namesake(const struct metric_columns *metrics, struct bytes input)
 {
 	for (uint32_t i = 0; i < metrics->count; i++) {
 		struct bytes name = bytes_str(metrics->names[i]);
 
-		if (bytes_strip_prefix(&name, BYTES(METRIC_CLASH_PREFIX)) &&
-		    bytes_equal(name, input))
-			return i;
+		while (bytes_strip_prefix(&name, BYTES(METRIC_CLASH_PREFIX)))
+			if (bytes_equal(name, input))
+				return i;
 	}
 	return ID_MAP_NONE;
 }
@@ -380,11 +393,11 @@ static int add_rows(const struct results_directory *d, const struct job_spec *sp
 	int code = metric_reader_open(&reader, d, d->entries, &inputs.columns,
 				      (struct metric_filter){uses_metric, &stage});
 
-	if (code == EXIT_OK && may_use_metrics(&stage))
+	if (code == EXIT_OK && (may_use_metrics(&stage) || uses_earlier_metric(&stage)))
 		code = metric_reader_check_complete(&reader);
 	if (code == EXIT_OK)
 		code = fill_table(&stage, &reader, table);
-	if (code == EXIT_OK && stage.passed_count > 0)
+	if (code == EXIT_OK && (stage.passed_count > 0 || stage.has_namesakes))
 		code = metric_reader_check_complete(&reader);
 	if (code == EXIT_OK)
 		code = report_lacking(&stage);

@@ -14,8 +14,6 @@
 static int add_names(FTS *walk, size_t root_len, struct buffer *out)
 {
 	for (const FTSENT *file; (file = fts_read(walk));) {
-		if (file->fts_info == FTS_DNR && file->fts_errno == EACCES)
-			continue; /* it has been listed already, without its contents */
 		if (file->fts_info == FTS_DNR || file->fts_info == FTS_ERR)
 			return file->fts_errno;
 		if (file->fts_level == FTS_ROOTLEVEL || file->fts_info == FTS_DP)
