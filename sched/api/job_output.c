@@ -296,15 +296,20 @@ static bool is_worth_waiting_for(const struct job_output *r, uint64_t now_us)
 	return !record_has_the_rest(r) && !is_step_recorded_as_silent(r) && has_patience(r, now_us);
 }
 
-/* One task's refusal ends the attempt of all, and the status names it until the next begins. */
+/* One task's refusal ends the attempt of all, and the status names it until the next begins. That may
+ * have happened by the time the worker responds. */
 static bool may_be_unstarted_task(const struct job_output *r)
 {
 	const struct job_status *status = r->attempts.status;
 	const struct step_result result =
 		step_results_at(status->step_results, r->attempts.at.step);
 
-	return status->is_gang && (status->state == JOB_FAILING || status->state == JOB_QUEUED) &&
-	       r->attempts.selection->follow && result.out_size + result.err_size == 0;
+	if (!status->is_gang || !r->attempts.selection->follow)
+		return false;
+	if (r->attempts.selection->attempt == 0 && r->attempts.at.attempt < status->attempt)
+		return true;
+	return (status->state == JOB_FAILING || status->state == JOB_QUEUED) &&
+	       result.out_size + result.err_size == 0;
 }
 
 /* A worker cannot tell an attempt that it has refused from an expired one, but the job's reason does. */
