@@ -92,7 +92,7 @@ with_net       := $(MODELS) $(WORLD) $(HTTP) $(READER)
 with_discovery := $(READER)
 # $(call find,FOLDERS,PATTERN): the matching files, at any depth.
 find     = $(sort $(foreach d,$(1),$(wildcard $(d)/$(2)) $(call find,$(patsubst %/.,%,$(wildcard $(d)/*/.)),$(2))))
-sources  = $(filter-out cli/main.c cli/docgen.c cli/slurm/% net/fetch/% sched/archive/% sched/image/% sched/report/% sched/supervisor/% sched/launcher/os/% net/http/% net/https_client/%,$(call find,$(1),*.c))
+sources  = $(filter-out cli/main.c cli/docgen.c cli/slurm/% net/fetch/% sched/files/archive/% sched/worker/image/% sched/worker/report/% sched/worker/supervisor/% sched/worker/launcher/os/% net/http/% net/https_client/%,$(call find,$(1),*.c))
 archive  = $(B)/lib$(1).a
 
 deps_core      := core
@@ -181,20 +181,20 @@ $(B)/witan-fetch: $(B)/net/fetch/main.o $(READER) $(foreach f,$(deps_net),$(call
 	$(Q)$(CC) $(ALL_LDFLAGS) -o $@ $< $(READER) $(call link,net) $(PKG_LIBS) $(READER_LIBS) $(CURL_LIBS)
 
 # Both programs contain the supervisor of a job. witan-files opens libarchive at run time, if it needs it.
-SUPERVISOR := $(filter-out %/main.c,$(wildcard sched/supervisor/*.c sched/image/*.c sched/report/*.c))
-$(B)/witan-files: $(patsubst %.c,$(B)/%.o,$(SUPERVISOR) $(wildcard sched/archive/*.c)) $(foreach f,$(deps_sched),$(call archive,$(f)))
+SUPERVISOR := $(filter-out %/main.c,$(wildcard sched/worker/supervisor/*.c sched/worker/image/*.c sched/worker/report/*.c))
+$(B)/witan-files: $(patsubst %.c,$(B)/%.o,$(SUPERVISOR) $(wildcard sched/files/archive/*.c)) $(foreach f,$(deps_sched),$(call archive,$(f)))
 	@[ "$(V)" = 1 ] || echo "  LINK  $@"
 	$(Q)$(CC) $(ALL_LDFLAGS) -o $@ $(filter %.o,$^) $(call link,sched) $(PKG_LIBS) $(PACK_LIBS) $(IMAGE_LIBS)
 
-$(B)/witan-image: $(patsubst %.c,$(B)/%.o,$(SUPERVISOR) sched/supervisor/main.c) $(foreach f,$(deps_sched),$(call archive,$(f)))
+$(B)/witan-image: $(patsubst %.c,$(B)/%.o,$(SUPERVISOR) sched/worker/supervisor/main.c) $(foreach f,$(deps_sched),$(call archive,$(f)))
 	@[ "$(V)" = 1 ] || echo "  LINK  $@"
 	$(Q)$(CC) $(ALL_LDFLAGS) -o $@ $(filter %.o,$^) $(call link,sched) $(PKG_LIBS) $(IMAGE_LIBS)
 
 # The launcher runs as root. It shares a few functions with the worker and the keeper, and links only those.
-LAUNCHER_SHARED := $(addprefix sched/,spawn/exec spawn/files_helper spawn/image_helper proto/messages/worker_protocol) core/os/process
+LAUNCHER_SHARED := $(addprefix sched/worker/spawn/,exec files_helper image_helper) sched/shared/proto/messages/worker_protocol core/os/process
 $(LAUNCHER_SHARED:%=$(B)/%.o): ALL_CFLAGS += $(LAUNCHER_CFLAGS)
 $(LAUNCHER_SHARED:%=$(B)/%.o): $(B)/flags/launcher
-$(B)/witan-launcher: $(patsubst %.c,$(B)/%.o,$(wildcard sched/launcher/os/*.c)) $(foreach f,$(deps_sched),$(call archive,$(f)))
+$(B)/witan-launcher: $(patsubst %.c,$(B)/%.o,$(wildcard sched/worker/launcher/os/*.c)) $(foreach f,$(deps_sched),$(call archive,$(f)))
 	@[ "$(V)" = 1 ] || echo "  LINK  $@"
 	$(Q)$(CC) $(ALL_LDFLAGS) $(LAUNCHER_LDFLAGS) -o $@ $(filter %.o,$^) $(call link,sched) $(PKG_LIBS)
 
@@ -214,7 +214,7 @@ $(B)/test/unit/cli/job/test_attribute_inputs $(B)/test/unit/cli/job/test_compoun
 $(B)/test/unit/cli/job/test_attribute_inputs $(B)/test/unit/cli/job/test_compound_attributes: test_libs = $(HTTP) $(call link,net) $(HTTP_LIBS)
 
 # The test stands in for results_writer.c.
-CONFINED_OBJECTS := $(patsubst %.c,$(B)/%.o,$(filter-out $(addprefix %/,main.c attempt_files.c checkpoint.c results_writer.c),$(wildcard sched/archive/*.c sched/report/*.c)))
+CONFINED_OBJECTS := $(patsubst %.c,$(B)/%.o,$(filter-out $(addprefix %/,main.c attempt_files.c checkpoint.c results_writer.c),$(wildcard sched/files/archive/*.c sched/worker/report/*.c)))
 $(B)/test/unit/sched/archive/test_confined_results: $(CONFINED_OBJECTS)
 $(B)/test/unit/sched/archive/test_confined_results: test_libs = $(CONFINED_OBJECTS) $(call link,sched) $(PACK_LIBS) $(TAR_LIBS)
 
@@ -475,16 +475,16 @@ $(addprefix $(B)/,$(fuzzers)): $(B)/%: $(B)/test/fuzz/%.o $(HTTP) $(READER) $(fo
 	$(Q)$(CC) $(ALL_LDFLAGS) $(FUZZ_TARGET_LDFLAGS) -o $@ $(filter %.o,$^) $(HTTP) $(READER) $(call link,net) $(PKG_LIBS) $(READER_LIBS) $(HTTP_LIBS)
 $(B)/test/fuzz/%.o: ALL_CFLAGS += $(FUZZ_TARGET_CFLAGS)
 $(fuzzers:%=$(B)/test/fuzz/%.o): $(B)/flags/fuzzers
-$(B)/fuzz_upload_parts: $(patsubst %,$(B)/sched/archive/%.o,manifest pack_reader parallel tree upload_index)
-$(B)/fuzz_upload_parts: $(B)/sched/report/disk_room.o
+$(B)/fuzz_upload_parts: $(patsubst %,$(B)/sched/files/archive/%.o,manifest pack_reader parallel tree upload_index)
+$(B)/fuzz_upload_parts: $(B)/sched/worker/report/disk_room.o
 $(B)/fuzz_upload_parts: READER_LIBS += $(PACK_LIBS)
-$(B)/fuzz_input_bundle: $(patsubst %.c,$(B)/%.o,$(filter-out %/main.c %/attempt_files.c,$(wildcard sched/archive/*.c sched/report/*.c)))
+$(B)/fuzz_input_bundle: $(patsubst %.c,$(B)/%.o,$(filter-out %/main.c %/attempt_files.c,$(wildcard sched/files/archive/*.c sched/worker/report/*.c)))
 $(B)/fuzz_input_bundle: READER_LIBS += $(PACK_LIBS)
-$(B)/fuzz_earlier_results: $(patsubst %,$(B)/sched/%.o,archive/digest archive/earlier_results archive/verified_file report/report)
-$(B)/fuzz_earlier_results $(B)/fuzz_tar_reader: $(patsubst %,$(B)/sched/archive/%.o,foreign_tar gzip_reader tar_reader tar_writer)
+$(B)/fuzz_earlier_results: $(patsubst %,$(B)/sched/%.o,files/archive/digest files/archive/earlier_results files/archive/verified_file worker/report/report)
+$(B)/fuzz_earlier_results $(B)/fuzz_tar_reader: $(patsubst %,$(B)/sched/files/archive/%.o,foreign_tar gzip_reader tar_reader tar_writer)
 $(B)/fuzz_earlier_results $(B)/fuzz_tar_reader: READER_LIBS += $(TAR_LIBS)
-$(B)/fuzz_image: $(patsubst %,$(B)/sched/%.o,image/config supervisor/plan report/report)
-$(B)/fuzz_cdi: $(B)/sched/image/cdi.o $(B)/sched/report/report.o
+$(B)/fuzz_image: $(patsubst %,$(B)/sched/worker/%.o,image/config supervisor/plan report/report)
+$(B)/fuzz_cdi: $(B)/sched/worker/image/cdi.o $(B)/sched/worker/report/report.o
 $(B)/fuzz_cdi: READER_LIBS += $(IMAGE_LIBS)
 $(B)/fuzz_slurm: $(patsubst %,$(B)/cli/slurm/%.o,listings/format mpi/pmi runtime/protocol strings \
 	$(addprefix options/,foreign_directives options request script values))

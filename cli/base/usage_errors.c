@@ -14,7 +14,7 @@
 #include "cli/base/files.h"
 #include "core/base/suggest.h"
 #include "core/base/text.h"
-#include "sched/job/spec/attribute.h"
+#include "sched/shared/job/spec/attribute.h"
 
 #define NAMES_MAX           (128u + SETTING_COUNT) /* more than any command has options */
 #define LISTED_OPTIONS_MAX  16u

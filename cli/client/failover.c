@@ -8,7 +8,7 @@
 #include "cli/base/fail.h"
 #include "cli/base/retry.h"
 #include "core/os/clock.h"
-#include "sched/job/spec/idempotency.h"
+#include "sched/shared/job/spec/idempotency.h"
 
 #define SAME_OUTAGE_MS      2000
 #define RESPONSE_TIMEOUT_MS 10000 /* long enough for a newly elected director */

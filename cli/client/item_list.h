@@ -1,11 +1,11 @@
-/* Sends the requests for many jobs as lists (sched/api/request_list.h), one list at a time.
+/* Sends the requests for many jobs as lists (sched/shared/api/request_list.h), one list at a time.
  *
  * All requests have one idempotency key. The director combines it with each item's arguments, so an
  * item takes effect once, in whichever list it is sent again, or alone. */
 #pragma once
 
 #include "cli/client/pipeline.h"
-#include "sched/api/request_list.h"
+#include "sched/shared/api/request_list.h"
 
 /* Makes one request, and waits through a change of director. Uses the client's key. */
 typedef struct rpc_response item_list_caller(struct client *c, enum rpc_method method,

@@ -10,7 +10,7 @@
 #include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "core/base/text.h"
-#include "sched/api/job_columns.h"
+#include "sched/shared/api/job_columns.h"
 
 #define DEFAULT_TIMEOUT_MS 10000
 /* A row repeats parts of its record, and all records together fit in STATE_MAX. */

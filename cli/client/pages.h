@@ -4,7 +4,7 @@
 #include "cli/client/local.h"
 #include "cli/format/listing_reader.h"
 #include "core/proto/listing_query.h"
-#include "sched/api/member_filter.h"
+#include "sched/shared/api/member_filter.h"
 
 /* The caller sets the first group of fields and leaves the rest zero. */
 struct pages {

@@ -1,8 +1,8 @@
 /* Combines a node's own problems with a scheduler's list. */
 #include "cli/client/problem_reader.h"
 
-#include "sched/api/problem_causes.h"
-#include "sched/api/problem_listing.h"
+#include "sched/shared/api/problem_causes.h"
+#include "sched/shared/api/problem_listing.h"
 
 /* Returns the exit code of the request. */
 static int read_part(struct client *c, enum rpc_method method, int timeout_ms, const char *subject,

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "cli/client/local.h"
-#include "sched/api/problem.h"
+#include "sched/shared/api/problem.h"
 
 /* Fill the empty `list`, and finish it. It has the node's own problems even if no scheduler answers,
  * and a PROBLEM_UNKNOWN entry for what is missing. Returns whether it includes a scheduler's list. */

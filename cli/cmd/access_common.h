@@ -2,7 +2,7 @@
 #pragma once
 
 #include "cli/cmd/common.h"
-#include "sched/api/access.h"
+#include "sched/shared/api/access.h"
 
 #define ACCESS_ROLES_HELP                                                                          \
 	"A viewer reads the cluster's state, an operator also runs jobs, and an admin manages "    \

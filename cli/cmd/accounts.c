@@ -8,7 +8,7 @@
 #include "cli/cmd/access_common.h"
 #include "cli/cmd/commands.h"
 #include "cli/cmd/keys_common.h"
-#include "sched/api/accounts.h"
+#include "sched/shared/api/accounts.h"
 
 static int append_user(const struct command_context *ctx, struct bytes entry, struct buffer *out)
 {

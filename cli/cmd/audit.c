@@ -1,5 +1,5 @@
 /* `witan audit`: the audit log. */
-#include "sched/api/audit.h"
+#include "sched/shared/api/audit.h"
 #include "cli/client/arguments.h"
 #include "cli/cmd/commands.h"
 #include "cli/cmd/common.h"

@@ -16,10 +16,10 @@
 #include "cli/view/calendar_views.h"
 #include "core/base/must.h"
 #include "core/base/suggest.h"
-#include "sched/api/calendar.h"
-#include "sched/api/record_columns.h"
-#include "sched/api/services.h"
-#include "sched/job/spec/spec.h"
+#include "sched/shared/api/calendar.h"
+#include "sched/shared/api/record_columns.h"
+#include "sched/shared/api/services.h"
+#include "sched/shared/job/spec/spec.h"
 
 #define ZONEINFO_DIR   "/usr/share/zoneinfo"
 #define ZONE_NAMES_MAX 512u

@@ -13,8 +13,8 @@
 #include "cli/session/terminal_job.h"
 #include "core/proto/node_rpc.h"
 #include "net/session/input_key.h"
-#include "sched/api/jobs.h"
-#include "sched/job/file/service.h"
+#include "sched/shared/api/jobs.h"
+#include "sched/shared/job/file/service.h"
 
 static const char *const json_format_names[] = {"table", "json", "jsonl", NULL};
 

@@ -18,7 +18,7 @@
 #include "cli/setup/launcher_trust.h"
 #include "cli/setup/node_starter.h"
 #include "cli/setup/setting_files.h"
-#include "sched/api/problem_listing.h"
+#include "sched/shared/api/problem_listing.h"
 
 #define RELOAD_TIMEOUT_MS 10000
 

@@ -32,8 +32,8 @@
 #include "core/base/must.h"
 #include "core/base/text.h"
 #include "core/proto/rpc.h"
-#include "sched/os/procfs.h"
-#include "sched/proto/messages/keeper_start.h"
+#include "sched/shared/proto/messages/keeper_start.h"
+#include "sched/worker/os/procfs.h"
 
 #define NODES_MAX         32u
 #define FIRST_PORT        18081u

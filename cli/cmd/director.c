@@ -9,7 +9,7 @@
 #include "cli/cmd/recovery.h"
 #include "core/base/bytes_ops.h"
 #include "core/proto/node_columns.h"
-#include "sched/api/role.h"
+#include "sched/shared/api/role.h"
 
 #define SWITCH_OVER_TIMEOUT_MS 50000 /* longer than a node waits for a forwarded request */
 #define DETAILS_TIMEOUT_MS     2000

@@ -8,8 +8,8 @@
 #include "cli/cmd/commands.h"
 #include "cli/cmd/common.h"
 #include "cli/cmd/drill_report.h"
-#include "sched/api/jobs.h"
-#include "sched/api/role.h"
+#include "sched/shared/api/jobs.h"
+#include "sched/shared/api/role.h"
 
 #define REQUEST_TIMEOUT_MS   10000
 #define FAILOVER_TIMEOUT_MS  30000 /* far longer than a failover should take */

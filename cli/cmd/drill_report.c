@@ -2,8 +2,8 @@
 #include "cli/cmd/drill_report.h"
 
 #include "cli/format/listing_reader.h"
-#include "sched/api/job_columns.h"
-#include "sched/job/job.h"
+#include "sched/shared/api/job_columns.h"
+#include "sched/shared/job/job.h"
 
 struct job_snapshot {
 	bool exists;

@@ -7,7 +7,7 @@
 #include "cli/client/arguments.h"
 #include "core/base/text.h"
 #include "core/proto/node_rpc.h"
-#include "sched/job/spec/certified_label.h"
+#include "sched/shared/job/spec/certified_label.h"
 
 #define DEFAULT_TIMEOUT_MS 5000u
 

@@ -23,8 +23,8 @@
 #include "cli/job/submit/limit_flags.h"
 #include "cli/job/submit/standard_input.h"
 #include "core/base/must.h"
-#include "sched/api/limits.h"
-#include "sched/api/worker_columns.h"
+#include "sched/shared/api/limits.h"
+#include "sched/shared/api/worker_columns.h"
 
 #define REQUEST_TIMEOUT_MS 10000
 #define TICK_MS            100

@@ -8,9 +8,9 @@
 #include "cli/cmd/common.h"
 #include "cli/job/submit/constraint_option.h"
 #include "core/base/text.h"
-#include "sched/api/groups.h"
-#include "sched/api/worker_columns.h"
-#include "sched/job/spec/spec.h"
+#include "sched/shared/api/groups.h"
+#include "sched/shared/api/worker_columns.h"
+#include "sched/shared/job/spec/spec.h"
 
 #define CONSTRAINTS_MAX 16u
 

@@ -16,7 +16,7 @@
 #include "core/base/must.h"
 #include "core/base/text.h"
 #include "core/proto/enrol_info.h"
-#include "sched/api/invites.h"
+#include "sched/shared/api/invites.h"
 
 #define DEFAULT_TTL_S 3600u
 /* With this node's, enough addresses for the invite to outlive a scheduler. */

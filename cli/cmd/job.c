@@ -22,9 +22,9 @@
 #include "cli/job/set_warning.h"
 #include "cli/job/submit/limit_flags.h"
 #include "cli/job/sweep/gather.h"
-#include "sched/api/files.h"
-#include "sched/api/job_columns.h"
-#include "sched/api/jobs.h"
+#include "sched/shared/api/files.h"
+#include "sched/shared/api/job_columns.h"
+#include "sched/shared/api/jobs.h"
 
 /* --- steps, attempts --- */
 

@@ -5,7 +5,7 @@
 #include <strings.h>
 
 #include "core/base/text_value.h"
-#include "sched/api/jobs.h"
+#include "sched/shared/api/jobs.h"
 
 #define STATE(state) (1u << (state))
 

@@ -20,10 +20,10 @@
 #include "cli/job/sweep/gather.h"
 #include "cli/job/sweep/results_directory.h"
 #include "cli/job/sweep/sweep_inputs.h"
-#include "sched/api/column_reader.h"
-#include "sched/api/job_columns.h"
-#include "sched/api/job_rerun.h"
-#include "sched/api/jobs.h"
+#include "sched/shared/api/column_reader.h"
+#include "sched/shared/api/job_columns.h"
+#include "sched/shared/api/job_rerun.h"
+#include "sched/shared/api/jobs.h"
 
 #define REQUEST_TIMEOUT_MS 10000
 

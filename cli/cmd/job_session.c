@@ -12,7 +12,7 @@
 #include "core/base/signal_name.h"
 #include "core/base/text.h"
 #include "net/session/helper.h"
-#include "sched/job/spec/spec.h"
+#include "sched/shared/job/spec/spec.h"
 
 #define STEP_OPTION                                                                                \
 	{                                                                                          \

@@ -10,8 +10,8 @@
 #include "cli/job/follow/error_line.h"
 #include "cli/job/job_detail.h"
 #include "cli/view/job_view.h"
-#include "sched/api/jobs.h"
-#include "sched/api/usage.h"
+#include "sched/shared/api/jobs.h"
+#include "sched/shared/api/usage.h"
 
 #define ATTRIBUTE_TEXT_MAX    2048
 #define ERROR_LINE_TIMEOUT_MS 2000 /* short, because the rest is useful without it */

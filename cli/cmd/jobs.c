@@ -9,8 +9,8 @@
 #include "cli/cmd/jobs_by_id.h"
 #include "cli/cmd/listing.h"
 #include "cli/view/job_list_view.h"
-#include "sched/api/job_columns.h"
-#include "sched/api/jobs.h"
+#include "sched/shared/api/job_columns.h"
+#include "sched/shared/api/jobs.h"
 
 /* Move the jobs that `overview` lists to the front, in its order. */
 static void order_like(struct table *jobs, const struct table *overview)

@@ -3,7 +3,7 @@
 
 #include "cli/client/pages.h"
 #include "cli/cmd/common.h"
-#include "sched/api/jobs.h"
+#include "sched/shared/api/jobs.h"
 
 /* `request` and `pages` have the filters, but no ids or arguments yet. Prints any error and returns the
  * exit code, which is that of the first such id if the listing itself succeeds. */

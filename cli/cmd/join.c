@@ -32,7 +32,7 @@
 #include "core/proto/node_columns.h"
 #include "core/proto/node_info.h"
 #include "core/proto/status_values.h"
-#include "sched/state/schema_version.h"
+#include "sched/shared/state/schema_version.h"
 
 #define CONNECT_TIMEOUT_MS  5000
 #define DISCOVERY_ONLY_MS   20000u /* a joined node sends beacons up to 15 s apart */

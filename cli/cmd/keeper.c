@@ -1,7 +1,7 @@
 /* `witan keeper`: entry point of the job supervisor, which parses its own arguments. */
 #include "cli/cmd/commands.h"
 #include "cli/cmd/common.h"
-#include "sched/keeper/os/daemon.h"
+#include "sched/worker/keeper/os/daemon.h"
 
 static int run_keeper(struct command_context *ctx)
 {

@@ -5,8 +5,8 @@
 #pragma once
 
 #include "cli/cmd/common.h"
-#include "sched/api/keys.h"
-#include "sched/api/record_columns.h"
+#include "sched/shared/api/keys.h"
+#include "sched/shared/api/record_columns.h"
 
 extern const struct command_option keys_wait_options[]; /* --timeout */
 

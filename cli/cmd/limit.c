@@ -6,8 +6,8 @@
 #include "cli/client/arguments.h"
 #include "cli/cmd/commands.h"
 #include "cli/cmd/common.h"
-#include "sched/api/column_reader.h"
-#include "sched/api/limits.h"
+#include "sched/shared/api/column_reader.h"
+#include "sched/shared/api/limits.h"
 
 #define LOOKUP_TIMEOUT_MS 10000
 

@@ -13,7 +13,7 @@
 #include "cli/cmd/common.h"
 #include "core/base/text.h"
 #include "core/proto/column.h"
-#include "sched/api/access.h"
+#include "sched/shared/api/access.h"
 
 #define LOGOUT_TIMEOUT_MS 10000
 

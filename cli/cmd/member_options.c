@@ -2,7 +2,7 @@
 #include "cli/cmd/member_options.h"
 
 #include "cli/base/fail.h"
-#include "sched/job/spec/certified_label.h"
+#include "sched/shared/job/spec/certified_label.h"
 
 #define CHOICES_MAX 16u
 

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "cli/base/options.h"
-#include "sched/api/member_filter.h"
+#include "sched/shared/api/member_filter.h"
 
 extern const struct command_option member_filter_options[];
 

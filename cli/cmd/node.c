@@ -19,8 +19,8 @@
 #include "core/base/text.h"
 #include "core/os/clock.h"
 #include "core/proto/node_rpc.h"
-#include "sched/api/reboots.h"
-#include "sched/api/workers.h"
+#include "sched/shared/api/reboots.h"
+#include "sched/shared/api/workers.h"
 
 #define REQUEST_TIMEOUT_MS 10000
 #define REMOVE_WAIT_MS     4000

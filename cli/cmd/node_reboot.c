@@ -11,7 +11,7 @@
 #include "cli/cmd/listing.h"
 #include "core/base/must.h"
 #include "core/base/text.h"
-#include "sched/api/reboots.h"
+#include "sched/shared/api/reboots.h"
 
 #define REQUEST_TIMEOUT_MS 10000
 

@@ -10,9 +10,9 @@
 #include "core/base/minmax.h"
 #include "core/os/clock.h"
 #include "core/proto/node_columns.h"
-#include "sched/proto/resources.h"
-#include "sched/proto/results/held_results.h"
-#include "sched/proto/results/result_moves.h"
+#include "sched/shared/proto/resources.h"
+#include "sched/shared/proto/results/held_results.h"
+#include "sched/shared/proto/results/result_moves.h"
 
 #define REQUEST_TIMEOUT_MS 5000
 #define NAMED_JOBS_MAX     10u /* in a warning */

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "cli/cmd/common.h"
-#include "sched/api/workers.h"
+#include "sched/shared/api/workers.h"
 
 /* Print a warning if the node holds such files. A failure is left for the caller's own request to
  * report. `node` is a name or id prefix. */

@@ -10,7 +10,7 @@
 #include "cli/job/sweep/sweep_checks.h"
 #include "core/base/bytes_ops.h"
 #include "core/base/text.h"
-#include "sched/job/arrays/columns.h"
+#include "sched/shared/job/arrays/columns.h"
 
 #define SHOWN_COMMANDS_MAX 3u
 

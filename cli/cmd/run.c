@@ -19,7 +19,7 @@
 #include "cli/session/input_sender.h"
 #include "cli/session/open.h"
 #include "cli/session/terminal_job.h"
-#include "sched/job/spec/always_spec.h"
+#include "sched/shared/job/spec/always_spec.h"
 
 /* On failure, c->error has the reason. */
 static bool cancel_job(struct client *c, struct id job)

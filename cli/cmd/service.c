@@ -7,8 +7,8 @@
 #include "cli/job/submit/level_check.h"
 #include "cli/job/submit/source.h"
 #include "core/base/text.h"
-#include "sched/api/services.h"
-#include "sched/job/file/service.h"
+#include "sched/shared/api/services.h"
+#include "sched/shared/job/file/service.h"
 
 /* Call `method` for the service that the first argument names. `file` is NULL except for a put. */
 static int call_service(struct command_context *ctx, enum rpc_method method, const char *file,

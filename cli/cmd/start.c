@@ -37,9 +37,9 @@
 #include "net/os/terminal_interrupt.h"
 #include "net/uv/loop.h"
 #include "net/uv/stream.h"
-#include "sched/keeper/os/delegation.h"
-#include "sched/os/file_owner.h"
 #include "sched/store/embedded/embedded.h"
+#include "sched/worker/keeper/os/delegation.h"
+#include "sched/worker/os/file_owner.h"
 
 struct agent {
 	struct log_queue *log;

@@ -13,9 +13,9 @@
 #include "core/base/must.h"
 #include "core/proto/node_columns.h"
 #include "core/proto/status_values.h"
-#include "sched/api/holders.h"
-#include "sched/api/problem_listing.h"
-#include "sched/proto/messages/self_test.h"
+#include "sched/shared/api/holders.h"
+#include "sched/shared/api/problem_listing.h"
+#include "sched/shared/proto/messages/self_test.h"
 
 #define ROLE_TIMEOUT_MS 2000 /* short, because the other fields are useful without it */
 

@@ -17,7 +17,7 @@
 #include "cli/store_copy/partial_backup.h"
 #include "core/base/must.h"
 #include "core/os/fd.h"
-#include "sched/api/backup.h"
+#include "sched/shared/api/backup.h"
 
 #define START_OVER_WAIT_MS 5000
 

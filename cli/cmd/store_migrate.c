@@ -14,9 +14,9 @@
 #include "core/base/must.h"
 #include "core/os/clock.h"
 #include "sched/director/model/audit.h"
-#include "sched/os/file_owner.h"
-#include "sched/state/backup_file.h"
-#include "sched/state/schema_version.h"
+#include "sched/shared/state/backup_file.h"
+#include "sched/shared/state/schema_version.h"
+#include "sched/worker/os/file_owner.h"
 
 /* Leaves 74 random bits in a migration id. */
 #define SOURCE_TAG_LEN 6u

@@ -26,8 +26,8 @@
 #include "core/proto/node_info.h"
 #include "net/uv/blob_cache.h"
 #include "sched/director/model/restored_state.h"
-#include "sched/os/file_owner.h"
-#include "sched/state/backup_file.h"
+#include "sched/shared/state/backup_file.h"
+#include "sched/worker/os/file_owner.h"
 
 struct restore {
 	struct install install;

@@ -24,11 +24,11 @@
 #include "core/os/directory.h"
 #include "net/os/data_dir.h"
 #include "sched/director/model/restored_state.h"
-#include "sched/job/records/codec.h"
-#include "sched/job/records/state_key.h"
-#include "sched/os/file_owner.h"
+#include "sched/shared/job/records/codec.h"
+#include "sched/shared/job/records/state_key.h"
 #include "sched/store/embedded/import.h"
 #include "sched/store/embedded/salvage.h"
+#include "sched/worker/os/file_owner.h"
 
 #define STORE_DIR "store"
 

@@ -8,7 +8,7 @@
 #include "core/base/text.h"
 #include "core/proto/enrol_info.h"
 #include "core/proto/https_status.h"
-#include "sched/proto/exec/job_token.h"
+#include "sched/shared/proto/exec/job_token.h"
 
 static int parse_ttl(const char *text, uint64_t *ttl_s)
 {

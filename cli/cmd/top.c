@@ -16,8 +16,8 @@
 #include "core/base/limits.h"
 #include "core/proto/node_columns.h"
 #include "core/proto/node_rpc.h"
-#include "sched/api/job_columns.h"
-#include "sched/api/jobs.h"
+#include "sched/shared/api/job_columns.h"
+#include "sched/shared/api/jobs.h"
 
 #define RESPONSE_TIMEOUT_MS 2000
 #define REFRESH_INTERVAL_MS 1000

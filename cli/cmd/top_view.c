@@ -7,7 +7,7 @@
 #include "cli/format/worker_row.h"
 #include "core/proto/node_columns.h"
 #include "core/proto/status_values.h"
-#include "sched/api/worker_columns.h"
+#include "sched/shared/api/worker_columns.h"
 
 const char *const top_view_columns[] = {"NODE", "ROLE", "STATE", "WORKER", "SLOTS", "HEARD", NULL};
 

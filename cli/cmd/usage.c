@@ -1,5 +1,5 @@
 /* `witan usage`: totals by owner, worker and day. */
-#include "sched/api/usage.h"
+#include "sched/shared/api/usage.h"
 
 #include <stdio.h>
 #include <time.h>
@@ -10,7 +10,7 @@
 #include "cli/cmd/listing.h"
 #include "cli/job/submit/parse_time.h"
 #include "core/base/text.h"
-#include "sched/job/arrays/array.h"
+#include "sched/shared/job/arrays/array.h"
 
 #define DAY_US UINT64_C(86400000000)
 

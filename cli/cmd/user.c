@@ -10,7 +10,7 @@
 #include "cli/cmd/commands.h"
 #include "cli/cmd/user_leftovers.h"
 #include "core/base/text.h"
-#include "sched/api/user_removal.h"
+#include "sched/shared/api/user_removal.h"
 
 static int confirm_password(const char *password)
 {

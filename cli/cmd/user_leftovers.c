@@ -8,7 +8,7 @@
 #include "cli/base/fail.h"
 #include "cli/client/pages.h"
 #include "core/base/must.h"
-#include "sched/api/record_columns.h"
+#include "sched/shared/api/record_columns.h"
 
 struct search {
 	struct client *client;

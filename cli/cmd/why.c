@@ -3,7 +3,7 @@
 #include "cli/cmd/common.h"
 #include "cli/cmd/listing.h"
 #include "cli/view/job_view.h"
-#include "sched/api/jobs.h"
+#include "sched/shared/api/jobs.h"
 
 #define EXPECTED_START_TIMEOUT_MS 2000 /* short, because the rest is useful without it */
 

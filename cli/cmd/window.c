@@ -10,9 +10,9 @@
 #include "core/base/minmax.h"
 #include "core/base/text.h"
 #include "core/os/clock.h"
-#include "sched/api/column_reader.h"
-#include "sched/api/windows.h"
-#include "sched/job/spec/spec.h"
+#include "sched/shared/api/column_reader.h"
+#include "sched/shared/api/windows.h"
+#include "sched/shared/job/spec/spec.h"
 
 /* --- Listings --- */
 

@@ -8,7 +8,7 @@
 #include "cli/setup/node_starter.h"
 #include "core/proto/node_columns.h"
 #include "core/proto/status_values.h"
-#include "sched/api/worker_columns.h"
+#include "sched/shared/api/worker_columns.h"
 
 static bool is_alive_with_roles(const struct table *members, uint32_t row, const char *roles)
 {

@@ -8,8 +8,8 @@
 #include "cli/client/arguments.h"
 #include "cli/client/pages.h"
 #include "cli/format/worker_row.h"
-#include "sched/api/limits.h"
-#include "sched/api/record_columns.h"
+#include "sched/shared/api/limits.h"
+#include "sched/shared/api/record_columns.h"
 
 #define TIMEOUT_MS   4000
 #define WARNINGS_MAX 20u /* for each listing */

@@ -10,7 +10,7 @@
 #include "cli/format/render.h"
 #include "cli/view/view.h"
 #include "core/proto/listing.h"
-#include "sched/api/problem.h"
+#include "sched/shared/api/problem.h"
 
 #define FINDING_MAX 640u /* size of one cell, in bytes */
 

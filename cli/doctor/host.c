@@ -12,8 +12,8 @@
 #include "core/base/text.h"
 #include "core/config/job_rlimits.h"
 #include "core/os/fd.h"
-#include "sched/os/procfs.h"
-#include "sched/proto/messages/keeper_start.h"
+#include "sched/shared/proto/messages/keeper_start.h"
+#include "sched/worker/os/procfs.h"
 
 #define SYSTEM_UID_MAX 999u /* logind leaves these alone */
 

@@ -5,7 +5,7 @@
 #include "cli/doctor/internal.h"
 #include "core/base/bytes_ops.h"
 #include "core/base/text.h"
-#include "sched/launcher/host/host_ids.h"
+#include "sched/worker/launcher/host/host_ids.h"
 
 #define CHECK "image users"
 /* Each one costs a pass over all ranges, and perhaps a request to a directory server. */

@@ -6,8 +6,8 @@
 #include "cli/format/listing_reader.h"
 #include "core/proto/node_columns.h"
 #include "core/proto/status_values.h"
-#include "sched/proto/exec/exec_options.h"
-#include "sched/proto/messages/self_test.h"
+#include "sched/shared/proto/exec/exec_options.h"
+#include "sched/shared/proto/messages/self_test.h"
 
 /* A keeper answers within this time of the node's start, even on a slow machine. */
 #define KEEPER_START_S 10u

@@ -5,8 +5,8 @@
 #include "cli/doctor/internal.h"
 #include "cli/format/listing_reader.h"
 #include "core/proto/node_columns.h"
-#include "sched/api/launcher_accounts.h"
-#include "sched/proto/messages/self_test.h"
+#include "sched/shared/api/launcher_accounts.h"
+#include "sched/shared/proto/messages/self_test.h"
 
 static void check_setting(struct doctor *d, const char *check, bool wanted, bool works,
 			  const char *problem, const char *effect)

@@ -11,7 +11,7 @@
 #include "core/proto/node_columns.h"
 #include "core/proto/status_values.h"
 #include "net/os/data_dir.h"
-#include "sched/api/health.h"
+#include "sched/shared/api/health.h"
 #include "sched/store/embedded/salvage.h"
 
 void doctor_check_running_replica(struct doctor *d, struct bytes status)

@@ -7,7 +7,7 @@
 #include "cli/format/help.h"
 #include "core/base/must.h"
 #include "core/base/text.h"
-#include "sched/job/spec/attribute.h"
+#include "sched/shared/job/spec/attribute.h"
 
 /* NULL if the attribute has no flag. */
 static const struct command_option *find_flag(const struct command *run,

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "core/base/bytes.h"
-#include "sched/api/health.h"
+#include "sched/shared/api/health.h"
 
 /* If the scheduler's version reports no known condition, it is assessed from the other columns and
  * the number of live `members`. */

@@ -10,8 +10,8 @@
 #include "core/base/must.h"
 #include "core/base/text.h"
 #include "core/proto/node_columns.h"
-#include "sched/api/job_columns.h"
-#include "sched/api/worker_columns.h"
+#include "sched/shared/api/job_columns.h"
+#include "sched/shared/api/worker_columns.h"
 
 #define COMMAND_SHORT 24u
 #define ELLIPSIS      "…"

@@ -6,8 +6,8 @@
 
 #include "core/base/bytes.h"
 #include "core/base/id.h"
-#include "sched/api/column_reader.h"
-#include "sched/job/job_state.h"
+#include "sched/shared/api/column_reader.h"
+#include "sched/shared/job/job_state.h"
 
 struct table_string {
 	char s[160];

@@ -1,7 +1,7 @@
 /* Problems as text for people. */
 #pragma once
 
-#include "sched/api/problem.h"
+#include "sched/shared/api/problem.h"
 
 struct problem_text {
 	char s[PROBLEM_TEXT_MAX + 64];

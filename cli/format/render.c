@@ -15,7 +15,7 @@
 #include "core/proto/listing.h"
 #include "core/proto/node_columns.h"
 #include "core/proto/rpc.h"
-#include "sched/api/job_columns.h"
+#include "sched/shared/api/job_columns.h"
 
 #define CELL_TEXT_MAX 1024u
 #define COLUMN_GAP    2u

@@ -1,6 +1,6 @@
 /* Decodes the cells of a worker's row. */
 #include "cli/format/worker_row.h"
-#include "sched/api/launcher_accounts.h"
+#include "sched/shared/api/launcher_accounts.h"
 
 bool worker_row_has_status(const struct table *table, uint32_t row, enum worker_status status)
 {

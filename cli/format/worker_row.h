@@ -2,8 +2,8 @@
 #pragma once
 
 #include "cli/format/listing_reader.h"
-#include "sched/api/worker_columns.h"
-#include "sched/api/workers.h"
+#include "sched/shared/api/worker_columns.h"
+#include "sched/shared/api/workers.h"
 
 bool worker_row_has_status(const struct table *table, uint32_t row, enum worker_status status);
 /* Connected, and neither draining, disabled, unhealthy nor incompatible. */

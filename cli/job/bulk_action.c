@@ -12,9 +12,9 @@
 #include "cli/job/other_owners.h"
 #include "cli/job/set_warning.h"
 #include "core/base/grow.h"
-#include "sched/api/access.h"
-#include "sched/api/job_columns.h"
-#include "sched/api/jobs.h"
+#include "sched/shared/api/access.h"
+#include "sched/shared/api/job_columns.h"
+#include "sched/shared/api/jobs.h"
 
 struct selection {
 	enum job_action action;

@@ -3,8 +3,8 @@
 
 #include "cli/client/pages.h"
 #include "cli/format/render.h"
-#include "sched/api/jobs.h"
-#include "sched/job/job.h"
+#include "sched/shared/api/jobs.h"
+#include "sched/shared/job/job.h"
 
 /* Prints the id of each job that was changed, and continues after a refusal. Returns the exit code
  * of the first failure. */

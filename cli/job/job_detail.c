@@ -7,7 +7,7 @@
 #include "cli/client/arguments.h"
 #include "cli/format/listing_reader.h"
 #include "core/base/bytes_ops.h"
-#include "sched/api/jobs.h"
+#include "sched/shared/api/jobs.h"
 
 #define REQUEST_TIMEOUT_MS 10000
 

@@ -2,9 +2,9 @@
 #pragma once
 
 #include "cli/client/local.h"
-#include "sched/api/column_reader.h"
-#include "sched/api/job_columns.h"
-#include "sched/job/job.h"
+#include "sched/shared/api/column_reader.h"
+#include "sched/shared/api/job_columns.h"
+#include "sched/shared/job/job.h"
 
 struct job_detail {
 	struct buffer body;

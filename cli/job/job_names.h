@@ -6,7 +6,7 @@
 
 #include "cli/base/options.h"
 #include "cli/client/local.h"
-#include "sched/api/job_names.h"
+#include "sched/shared/api/job_names.h"
 
 /* `line` then borrows from `*storage`, which the caller frees in either case. Makes no request if the
  * line has no name. Prints any error and returns the exit code. `*skipped_code` is that for

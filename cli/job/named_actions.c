@@ -6,7 +6,7 @@
 #include "cli/base/fail.h"
 #include "cli/client/item_list.h"
 #include "cli/job/set_warning.h"
-#include "sched/api/files.h"
+#include "sched/shared/api/files.h"
 
 struct named_jobs {
 	const struct job_action_request *action;

@@ -4,7 +4,7 @@
 #pragma once
 
 #include "cli/client/local.h"
-#include "sched/api/jobs.h"
+#include "sched/shared/api/jobs.h"
 
 /* The `prefix` of `action` is ignored. */
 int named_actions_apply(struct client *c, const struct job_action_request *action,

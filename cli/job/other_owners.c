@@ -6,8 +6,8 @@
 #include <string.h>
 
 #include "core/base/text.h"
-#include "sched/api/column_reader.h"
-#include "sched/api/job_columns.h"
+#include "sched/shared/api/column_reader.h"
+#include "sched/shared/api/job_columns.h"
 
 static struct owner read_owner(const struct table *jobs, uint32_t row)
 {

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "cli/format/listing_reader.h"
-#include "sched/auth/owner.h"
+#include "sched/shared/auth/owner.h"
 
 #define OTHER_OWNERS_NAMED_MAX 5u
 #define OTHER_OWNERS_TEXT_SIZE (OTHER_OWNERS_NAMED_MAX * (sizeof(struct principal_text) + 2) + 64)

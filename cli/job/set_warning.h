@@ -3,7 +3,7 @@
 
 #include "cli/base/fail.h"
 #include "cli/client/failover.h"
-#include "sched/api/jobs.h"
+#include "sched/shared/api/jobs.h"
 
 /* `body` is that of a successful change or action, and is usually empty. */
 static inline void set_warning_print(const char *job, struct bytes body)

@@ -6,7 +6,7 @@
 #include "cli/base/clock.h"
 #include "cli/base/fail.h"
 #include "cli/client/arguments.h"
-#include "sched/job/parallel_steps.h"
+#include "sched/shared/job/parallel_steps.h"
 
 #define CALL_TIMEOUT_MS  10000 /* as for the request of any other command */
 #define CHECK_TIMEOUT_MS 3000  /* short, because an open session stands still meanwhile */

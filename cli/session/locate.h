@@ -3,7 +3,7 @@
 
 #include "cli/client/local.h"
 #include "net/session/input_key.h"
-#include "sched/api/jobs.h"
+#include "sched/shared/api/jobs.h"
 
 /* Where a session is. */
 struct session_address {

@@ -11,7 +11,7 @@
 #include "cli/client/failover.h"
 #include "cli/job/follow/progress.h"
 #include "core/base/text.h"
-#include "sched/api/job_steps.h"
+#include "sched/shared/api/job_steps.h"
 
 #define OPEN_TIMEOUT_MS 30000 /* covers a change of director */
 #define CALL_TIMEOUT_MS 5000

@@ -16,8 +16,8 @@
 #include "core/base/must.h"
 #include "core/config/policy_file.h"
 #include "core/proto/node_info.h"
-#include "sched/api/jobs.h"
-#include "sched/api/policy.h"
+#include "sched/shared/api/jobs.h"
+#include "sched/shared/api/policy.h"
 
 #define CALL_TIMEOUT_MS 5000
 /* Long enough for a failover, and for a new cluster to raise its level. */

@@ -8,7 +8,7 @@
 #include "core/proto/node_columns.h"
 #include "core/proto/node_rpc.h"
 #include "core/proto/status_values.h"
-#include "sched/state/schema_version.h"
+#include "sched/shared/state/schema_version.h"
 
 #define TIMEOUT_MS     5000
 #define SCHEDULERS_MAX 3u /* to try */

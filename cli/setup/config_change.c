@@ -17,7 +17,7 @@
 #include "core/base/bytes_ops.h"
 #include "core/base/must.h"
 #include "core/proto/node_columns.h"
-#include "sched/api/health.h"
+#include "sched/shared/api/health.h"
 
 /* Only root can open it, so no user can hold up a change. Others restart no unit, and need no lock. */
 #define LOCK_FILE         "/run/witan-config.lock"

@@ -8,8 +8,8 @@
 #include "cli/client/arguments.h"
 #include "cli/client/local.h"
 #include "core/proto/https_status.h"
-#include "sched/api/access.h"
-#include "sched/proto/messages/job_authors.h"
+#include "sched/shared/api/access.h"
+#include "sched/shared/proto/messages/job_authors.h"
 
 /* Short, because `witan dev` handles no signals meanwhile. */
 #define REQUEST_TIMEOUT_MS 2000

@@ -18,7 +18,7 @@
 #include "core/os/fd.h"
 #include "core/os/gpu_detect.h"
 #include "core/os/process.h"
-#include "sched/os/program_search.h"
+#include "sched/worker/os/program_search.h"
 
 #define SMI_OUTPUT_MAX 65536u
 
@@ -140,7 +140,7 @@ static bool is_only_for_root(const char *path)
 }
 
 /* Jobs may have other accounts and groups than the agent. The keeper tests those that it provides
- * (sched/keeper/os/self_test_run.h). A submitter may be in any group. */
+ * (sched/worker/keeper/os/self_test_run.h). A submitter may be in any group. */
 static bool is_denied(const char *path, const struct config *config)
 {
 	const int errnum = gpu_device_access(path);

@@ -9,7 +9,7 @@
 #include "cli/setup/key_files.h"
 #include "core/os/fd.h"
 #include "core/proto/rpc.h"
-#include "sched/proto/messages/launcher_protocol.h"
+#include "sched/shared/proto/messages/launcher_protocol.h"
 
 /* The setting that needs the launcher, or NULL. */
 static const char *launcher_setting(const struct config *c)

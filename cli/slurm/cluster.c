@@ -21,9 +21,9 @@
 #include "core/base/bytes_ops.h"
 #include "core/base/must.h"
 #include "core/os/fd.h"
-#include "sched/api/column_reader.h"
-#include "sched/job/spec/spec.h"
-#include "sched/proto/exec/job_token.h"
+#include "sched/shared/api/column_reader.h"
+#include "sched/shared/job/spec/spec.h"
+#include "sched/shared/proto/exec/job_token.h"
 
 #define USER_CACHE_SIZE 251u
 /* A new time limit may wait twice for a worker's confirmation, and holds up the others in its list. */

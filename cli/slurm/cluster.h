@@ -5,7 +5,7 @@
 #include "cli/client/pages.h"
 #include "cli/client/pipeline.h"
 #include "core/proto/column.h"
-#include "sched/api/access.h"
+#include "sched/shared/api/access.h"
 
 /* Below the 10 s after which Parsl kills a command. */
 #define SLURM_RETRY_MS 8000

@@ -14,7 +14,7 @@
 #include "cli/store_copy/backup_prefetch.h"
 #include "core/base/must.h"
 #include "core/os/fd.h"
-#include "sched/api/backup_appender.h"
+#include "sched/shared/api/backup_appender.h"
 
 #define GAPS_PRINTED_MAX 100u
 /* A scheduler deletes such a file when it starts. */

@@ -1,4 +1,4 @@
-/* The files in a backup (sched/state/backup_file.h). Each is a blob, whose name is its id. Functions
+/* The files in a backup (sched/shared/state/backup_file.h). Each is a blob, whose name is its id. Functions
  * that return int return an exit code, and print a message on failure. */
 #pragma once
 
@@ -6,8 +6,8 @@
 
 #include "cli/client/local.h"
 #include "cli/store_copy/holder_list.h"
-#include "sched/proto/files/blob_hash.h"
-#include "sched/state/backup_file.h"
+#include "sched/shared/proto/files/blob_hash.h"
+#include "sched/shared/state/backup_file.h"
 
 struct left_out_files {
 	uint32_t missing_count; /* of the pinned files; a backup that lacks one is incomplete */

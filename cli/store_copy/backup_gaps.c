@@ -2,10 +2,10 @@
  * alone. Where they leave a doubt, it names the file. */
 #include "cli/store_copy/backup_gaps.h"
 
-#include "sched/job/records/codec.h"
-#include "sched/job/records/output_sources.h"
-#include "sched/job/records/result_copy.h"
-#include "sched/job/records/running_time_record.h"
+#include "sched/shared/job/records/codec.h"
+#include "sched/shared/job/records/output_sources.h"
+#include "sched/shared/job/records/result_copy.h"
+#include "sched/shared/job/records/running_time_record.h"
 
 struct backup {
 	const struct backup_files *files;

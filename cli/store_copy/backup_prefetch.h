@@ -2,7 +2,7 @@
 #pragma once
 
 #include "cli/client/local.h"
-#include "sched/api/backup_appender.h"
+#include "sched/shared/api/backup_appender.h"
 
 struct backup_prefetch;
 

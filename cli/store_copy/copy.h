@@ -4,7 +4,7 @@
  * Functions that return int print any error and return the exit code. */
 #pragma once
 
-#include "sched/state/kv.h"
+#include "sched/shared/state/kv.h"
 #include "sched/store/external/layout.h"
 
 enum copy_state {

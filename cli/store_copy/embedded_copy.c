@@ -17,10 +17,10 @@
 #include "core/base/must.h"
 #include "core/os/clock.h"
 #include "net/os/data_dir.h"
-#include "sched/os/file_owner.h"
 #include "sched/store/embedded/export.h"
 #include "sched/store/embedded/import.h"
 #include "sched/store/external/external.h"
+#include "sched/worker/os/file_owner.h"
 
 #define STORE_DIR        "store"
 #define MIGRATION_FILE   "migration"

@@ -1,7 +1,7 @@
 /* Names the first few jobs, services and calendar entries that lack a file, and counts the others. */
 #pragma once
 
-#include "sched/api/file_references.h"
+#include "sched/shared/api/file_references.h"
 
 #define HOLDER_NAMES_MAX 240u
 

@@ -4,7 +4,7 @@
 #include "cli/format/render.h"
 #include "cli/view/job_row.h"
 #include "core/base/bytes_ops.h"
-#include "sched/api/record_columns.h"
+#include "sched/shared/api/record_columns.h"
 
 static struct listing_cell entry_cell(struct view_row row, enum calendar_column column)
 {

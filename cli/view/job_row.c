@@ -6,7 +6,7 @@
 
 #include "cli/format/listing_reader.h"
 #include "core/base/minmax.h"
-#include "sched/job/end_cause.h"
+#include "sched/shared/job/end_cause.h"
 
 struct listing_cell job_row_cell(struct view_row row, enum job_column column)
 {

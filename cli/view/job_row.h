@@ -2,8 +2,8 @@
 #pragma once
 
 #include "cli/view/view.h"
-#include "sched/api/job_columns.h"
-#include "sched/job/job_state.h"
+#include "sched/shared/api/job_columns.h"
+#include "sched/shared/job/job_state.h"
 
 struct listing_cell job_row_cell(struct view_row row, enum job_column column);
 /* JOB_NONE if it is unknown. */

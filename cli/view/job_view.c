@@ -9,7 +9,7 @@
 #include "cli/view/text_width.h"
 #include "core/base/bytes_ops.h"
 #include "core/config/config.h"
-#include "sched/job/end_cause.h"
+#include "sched/shared/job/end_cause.h"
 
 #define HINT_GAP "    "
 

@@ -8,9 +8,9 @@
 #include "cli/view/node_views.h"
 #include "core/base/minmax.h"
 #include "core/proto/node_columns.h"
-#include "sched/api/health.h"
-#include "sched/api/holders.h"
-#include "sched/api/worker_columns.h"
+#include "sched/shared/api/health.h"
+#include "sched/shared/api/holders.h"
+#include "sched/shared/api/worker_columns.h"
 
 #define TITLE_WIDTH       9u
 #define HOLDERS_SHOWN_MAX 8u

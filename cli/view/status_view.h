@@ -2,7 +2,7 @@
 #pragma once
 
 #include "cli/view/view.h"
-#include "sched/api/problem.h"
+#include "sched/shared/api/problem.h"
 
 struct status_view {
 	const struct table *status;

@@ -5,8 +5,8 @@
 #include <string.h>
 
 #include "core/base/bytes_ops.h"
-#include "sched/api/usage.h"
-#include "sched/job/records/attempt_history.h"
+#include "sched/shared/api/usage.h"
+#include "sched/shared/job/records/attempt_history.h"
 
 #define MS_PER_HOUR UINT64_C(3600000)
 

@@ -5,7 +5,7 @@
 #include <stdio.h>
 
 #include "cli/view/phrase.h"
-#include "sched/api/column_reader.h"
+#include "sched/shared/api/column_reader.h"
 
 #define VIEW_TEXT_SIZE 1024u
 

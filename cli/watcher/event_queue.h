@@ -7,7 +7,7 @@
 #include <sys/queue.h>
 
 #include "cli/watcher/handler.h"
-#include "sched/api/job_events.h"
+#include "sched/shared/api/job_events.h"
 
 /* Beyond this the watcher reads no more, and the events wait in the cluster. */
 #define EVENT_QUEUE_MAX 10000u

@@ -11,7 +11,7 @@
 #include "cli/watcher/event_json.h"
 #include "cli/watcher/wakeup.h"
 #include "core/base/bytes_ops.h"
-#include "sched/state/schema_version.h"
+#include "sched/shared/state/schema_version.h"
 
 #define POLL_INTERVAL_MS    200
 #define RESPONSE_TIMEOUT_MS 2000

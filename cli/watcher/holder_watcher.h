@@ -7,7 +7,7 @@
 
 #include "cli/client/local.h"
 #include "cli/watcher/handler.h"
-#include "sched/api/holders.h"
+#include "sched/shared/api/holders.h"
 
 /* Returns the exit code. */
 int holder_watcher_run(struct client *client, const struct config *config,

@@ -6,7 +6,7 @@
 
 #include "cli/watcher/event_json.h"
 #include "core/base/text.h"
-#include "sched/auth/owner.h"
+#include "sched/shared/auth/owner.h"
 
 /* 0 if the name is unknown. */
 static uint32_t types_named(struct bytes name)

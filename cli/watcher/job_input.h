@@ -4,7 +4,7 @@
 #include <stdio.h>
 
 #include "core/proto/listing_query.h"
-#include "sched/api/job_events.h"
+#include "sched/shared/api/job_events.h"
 
 struct job_event_filter {
 	uint32_t types;             /* a bit for each enum job_event_type; 0 for all */

@@ -8,7 +8,7 @@
 #include "core/base/must.h"
 #include "core/proto/node_columns.h"
 #include "core/proto/status_values.h"
-#include "sched/api/column_reader.h"
+#include "sched/shared/api/column_reader.h"
 
 #define KEEP_LEFT_MS 3600000 /* as long as an agent would list it */
 

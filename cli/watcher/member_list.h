@@ -3,7 +3,7 @@
 
 #include "core/base/id.h"
 #include "core/machine/notification.h"
-#include "sched/api/member_filter.h"
+#include "sched/shared/api/member_filter.h"
 
 /* In a list, the strings are owned. */
 struct watched_member {

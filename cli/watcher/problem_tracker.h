@@ -9,7 +9,7 @@
 #pragma once
 
 #include "cli/watcher/handler.h"
-#include "sched/api/problem.h"
+#include "sched/shared/api/problem.h"
 
 /* Beyond this, a new entry waits for room. */
 #define TRACKED_PROBLEMS_MAX     10000u

@@ -17,7 +17,7 @@ struct selector {
 	struct bytes name;
 	struct bytes value;
 	bool negated;   /* != */
-	bool certified; /* see sched/job/spec/certified_label.h */
+	bool certified; /* see sched/shared/job/spec/certified_label.h */
 };
 
 /* The attributes of a node that a selector can test. */

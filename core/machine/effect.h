@@ -97,8 +97,8 @@ struct spawn_request {
 	bool runs_once;       /* it would not be queued again after a shortage */
 	bool create_workdir;  /* the directory is managed by witan and created for the child */
 	bool require_workdir; /* it must exist already, as an earlier step used it */
-	uint64_t tmpdir_key;  /* create this one (sched/proto/exec/job_tmpdir.h); 0: none */
-	char cache_name[48];  /* likewise (sched/proto/exec/owner_cache.h); "": none */
+	uint64_t tmpdir_key;  /* create this one (sched/shared/proto/exec/job_tmpdir.h); 0: none */
+	char cache_name[48];  /* likewise (sched/shared/proto/exec/owner_cache.h); "": none */
 
 	/* Run under the uid that is reserved for this job owner; "": not isolated. */
 	char isolated_owner[NAME_MAX_LEN + 1];
@@ -107,12 +107,12 @@ struct spawn_request {
 	uint64_t memory; /* bytes */
 	uint32_t cpu_percent;
 	uint32_t processes;
-	uint64_t denied_gpus; /* see sched/spawn/device_filter.h */
+	uint64_t denied_gpus; /* see sched/worker/spawn/device_filter.h */
 	/* A msgpack array [name, value, ...]. The values become open files, from fd 3. */
 	struct bytes secrets;
 	struct bytes files; /* an encoded struct job_files; empty if the job has none */
 	bool saves_results; /* it has download paths */
-	bool only_packs;    /* a fresh packer for an attempt that has ended; see sched/supervisor */
+	bool only_packs; /* a fresh packer for an attempt that has ended; see sched/worker/supervisor */
 	bool yields_memory; /* the kernel's OOM killer is to take it before other jobs */
 	bool is_early;      /* the parts of the upload are passed later */
 	bool is_wrapped;    /* `argv` executes IMAGE_HELPER_PATH */
@@ -122,7 +122,7 @@ struct spawn_request {
 
 	struct id job;
 	uint32_t step, attempt;
-	/* For the helper of a session (sched/proto/messages/session_protocol.h); otherwise zero. */
+	/* For the helper of a session (sched/shared/proto/messages/session_protocol.h); otherwise zero. */
 	struct id session;
 	bool joins_attempt; /* whose cgroups and workdir exist already; it has no output files */
 	bool only_signals;  /* so the job's directory may be gone */

@@ -95,7 +95,7 @@ struct notification {
 			/* part of every fence; id_none until a store exists */
 			struct id store;
 			/* if is_self: the highest version that all voters and schedulers support,
-			 * or 0 until all have announced theirs (sched/state/schema_version.h) */
+			 * or 0 until all have announced theirs (sched/shared/state/schema_version.h) */
 			uint32_t schema_version;
 			/* last contact with the previous leader, if it was lost; else 0 */
 			uint64_t previous_contact_us;

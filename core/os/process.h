@@ -1,4 +1,4 @@
-/* Finds, starts and reaps helper programs. The keeper starts jobs (sched/spawn/exec.h). */
+/* Finds, starts and reaps helper programs. The keeper starts jobs (sched/worker/spawn/exec.h). */
 #pragma once
 
 #include <limits.h>

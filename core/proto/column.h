@@ -17,7 +17,7 @@
  *     static const struct api_field pet_fields[] = {PET_COLUMNS(COLUMN_FIELD)};
  *
  * The node writes rows with listing_add_row() and a getter, which is a switch over the enum: a
- * column without a case fails the build. Clients read cells with sched/api/column_reader.h. */
+ * column without a case fails the build. Clients read cells with sched/shared/api/column_reader.h. */
 #pragma once
 
 #include "core/proto/listing.h"

@@ -19,9 +19,10 @@ enum frame_sender {
 
 /* The columns are: name, wire number, permitted senders. */
 #define FRAME_TYPES(X)                                                                             \
-	X(FRAME_GOSSIP, 1, FROM_PEER)  /* a view, then messages (gossip/message.h) */              \
-	X(FRAME_STORE, 2, FROM_NODE)   /* one store message (sched/store/) */                      \
-	X(FRAME_ATTACH, 10, FROM_NODE) /* 10 to 19: sched/proto/messages/worker_protocol.h */      \
+	X(FRAME_GOSSIP, 1, FROM_PEER) /* a view, then messages (gossip/message.h) */               \
+	X(FRAME_STORE, 2, FROM_NODE)  /* one store message (sched/store/) */                       \
+	X(FRAME_ATTACH, 10,                                                                        \
+	  FROM_NODE) /* 10 to 19: sched/shared/proto/messages/worker_protocol.h */                 \
 	X(FRAME_ATTACH_RESPONSE, 11, FROM_SCHEDULER)                                               \
 	X(FRAME_ASSIGNMENT, 12, FROM_SCHEDULER)                                                    \
 	X(FRAME_REPORT, 13, FROM_NODE)                                                             \
@@ -33,15 +34,15 @@ enum frame_sender {
 	X(FRAME_TIMEOUT, 19, FROM_SCHEDULER)  /* change the timeout of an attempt */               \
 	X(FRAME_SESSION, 25, FROM_SCHEDULER)  /* an assignment that joins a running attempt */     \
 	X(FRAME_MOVE_REQUEST, 28,                                                                  \
-	  FROM_NODE) /* sched/proto/results/result_moves.h, as is the next */                      \
+	  FROM_NODE) /* sched/shared/proto/results/result_moves.h, as is the next */               \
 	X(FRAME_MOVE_STATES, 29, FROM_SCHEDULER)                                                   \
 	X(FRAME_STOP_REQUEST, 30, FROM_NODE) /* net/node/planned_stop.h, as is the next */         \
 	X(FRAME_STOP_READY, 31, FROM_SCHEDULER)                                                    \
 	X(FRAME_RESULT_CHECKS, 32,                                                                 \
-	  FROM_NODE) /* sched/proto/results/result_checks.h, as is the next */                     \
+	  FROM_NODE) /* sched/shared/proto/results/result_checks.h, as is the next */              \
 	X(FRAME_RESULT_STATES, 33, FROM_SCHEDULER)                                                 \
-	X(FRAME_TIMEOUT_ANSWER, 34, FROM_NODE) /* sched/proto/messages/worker_protocol.h */        \
-	X(FRAME_REBOOT_FAILED, 41, FROM_NODE)  /* sched/proto/messages/reboot_protocol.h */        \
+	X(FRAME_TIMEOUT_ANSWER, 34, FROM_NODE) /* sched/shared/proto/messages/worker_protocol.h */ \
+	X(FRAME_REBOOT_FAILED, 41, FROM_NODE)  /* sched/shared/proto/messages/reboot_protocol.h */ \
 	X(FRAME_REBOOT, 40, FROM_SCHEDULER)    /* likewise */                                      \
 	X(FRAME_PROBLEMS, 42, FROM_NODE)       /* net/node/problem_reports.h */                    \
 	X(FRAME_REQUEST, 20, FROM_ANY)         /* core/proto/rpc.h */                              \

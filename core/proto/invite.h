@@ -5,7 +5,7 @@
  *     wi2-   [cluster id, CA key, secret, roles]  secure mode
  *
  * The CA's public key authenticates the cluster to the joiner. The secret is worth only what the
- * director's record of it allows (sched/auth/invite_record.h); `roles` repeats that record, so that
+ * director's record of it allows (sched/shared/auth/invite_record.h); `roles` repeats that record, so that
  * the joiner can choose a role before it asks. */
 #pragma once
 

@@ -21,8 +21,8 @@
 #include "core/os/clock.h"
 #include "core/os/fd.h"
 #include "net/fetch/launcher_call.h"
-#include "sched/os/job_user.h"
-#include "sched/os/procfs.h"
+#include "sched/worker/os/job_user.h"
+#include "sched/worker/os/procfs.h"
 
 #define COMMAND_ARGS_MAX 128u /* as many as discovery_exec can hold */
 #define CHUNK            4096u

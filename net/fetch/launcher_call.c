@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 #include "core/os/fd.h"
-#include "sched/os/launcher_socket.h"
+#include "sched/worker/os/launcher_socket.h"
 
 int launcher_call(const struct fetch_request *request)
 {

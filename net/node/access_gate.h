@@ -9,12 +9,12 @@
  * is decided here in full, and continues with only the principal's uid.
  *
  * In secure mode a local user has a role too, and only a scheduler may speak for any user. A login
- * node may speak for those on its list (sched/auth/login_users.h), as operators. Other peers can
+ * node may speak for those on its list (sched/shared/auth/login_users.h), as operators. Other peers can
  * call just the methods that the table opens to them. */
 #pragma once
 
 #include "net/node/internal.h"
-#include "sched/auth/principal.h"
+#include "sched/shared/auth/principal.h"
 
 /* Returns true if the updated `request` should be routed. Otherwise it has been answered or is
  * held. `approval` is NULL for a new request, and the director's answer for a released one. */

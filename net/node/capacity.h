@@ -3,7 +3,7 @@
 
 #include "core/base/gpu_list.h"
 #include "core/config/config.h"
-#include "sched/proto/resources.h"
+#include "sched/shared/proto/resources.h"
 
 /* See machine_size_detect(). */
 typedef void machine_size_fn(const char *job_cgroup, uint64_t *cpu_percent, uint64_t *memory);

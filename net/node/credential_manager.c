@@ -9,7 +9,7 @@
 #include "gossip/swim.h"
 #include "net/node/internal.h"
 #include "net/node/routing.h"
-#include "sched/job/records/state_key.h"
+#include "sched/shared/job/records/state_key.h"
 #include "sched/store/store.h"
 #include "sched/worker/worker.h"
 

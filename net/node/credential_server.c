@@ -5,9 +5,9 @@
 #include "core/proto/invite.h"
 #include "gossip/swim.h"
 #include "net/node/routing.h"
-#include "sched/api/invites.h"
-#include "sched/api/keys.h"
 #include "sched/director/director.h"
+#include "sched/shared/api/invites.h"
+#include "sched/shared/api/keys.h"
 #include "sched/store/embedded/embedded.h"
 
 #define INVITE_REQUEST_MAX 256u

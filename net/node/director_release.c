@@ -8,7 +8,7 @@
 #include "gossip/swim.h"
 #include "net/node/dispatch.h"
 #include "net/node/internal.h"
-#include "sched/state/schema_version.h"
+#include "sched/shared/state/schema_version.h"
 #include "sched/store/store.h"
 
 /* A director of the previous release raises a new cluster's level within this time. */

@@ -10,7 +10,7 @@
 #include "discovery/beacon.h"
 #include "gossip/swim.h"
 #include "net/node/internal.h"
-#include "sched/state/schema_version.h"
+#include "sched/shared/state/schema_version.h"
 #include "sched/store/store.h"
 
 #define BEACON_INTERVAL_US 200000u /* one reply serves every machine that is listening */

@@ -2,8 +2,8 @@
 #pragma once
 
 #include "net/node/internal.h"
+#include "sched/files/transfer/transfer.h"
 #include "sched/store/store.h"
-#include "sched/transfer/transfer.h"
 
 /* Call once the store and the director are open. */
 struct transfer *node_files_open(const struct node *n, const struct node_options *options,

@@ -3,7 +3,7 @@
 
 #include "net/node/dispatch.h"
 #include "net/transport/link.h"
-#include "sched/proto/messages/worker_protocol.h"
+#include "sched/shared/proto/messages/worker_protocol.h"
 #include "sched/store/embedded/embedded.h"
 #include "sched/store/external/external.h"
 #include "sched/worker/worker.h"

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "net/node/node.h"
-#include "sched/api/health.h"
+#include "sched/shared/api/health.h"
 #include "sched/store/store.h"
 
 struct node_health {

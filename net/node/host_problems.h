@@ -1,7 +1,7 @@
 /* The problems of a node's machine and services: its disk, configuration, address and listeners. */
 #pragma once
 
-#include "sched/api/problem.h"
+#include "sched/shared/api/problem.h"
 
 struct node;
 

@@ -4,7 +4,7 @@
 #include <stdint.h>
 
 #include "core/config/config.h"
-#include "sched/api/host_disk.h"
+#include "sched/shared/api/host_disk.h"
 
 struct host_status {
 	const char *data_dir; /* the path that is measured; set before `disk` */

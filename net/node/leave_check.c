@@ -13,10 +13,10 @@
 #include "gossip/swim.h"
 #include "net/node/internal.h"
 #include "net/node/own_files.h"
-#include "sched/api/workers.h"
-#include "sched/proto/results/held_results.h"
-#include "sched/proto/results/result_moves.h"
-#include "sched/transfer/transfer.h"
+#include "sched/files/transfer/transfer.h"
+#include "sched/shared/api/workers.h"
+#include "sched/shared/proto/results/held_results.h"
+#include "sched/shared/proto/results/result_moves.h"
 #include "sched/worker/worker.h"
 
 #define REQUEST_INTERVAL_US UINT64_C(300000)

@@ -2,12 +2,12 @@
  * of a needed file.
  *
  * Its worker knows the results and output that were saved here. A scheduler then withdraws, and asks the
- * director with RPC_WORKER_RESULTS to count the holders of all pinned files again (sched/transfer/ledger.h).
+ * director with RPC_WORKER_RESULTS to count the holders of all pinned files again (sched/files/transfer/ledger.h).
  * Its own ledger has to agree. */
 #pragma once
 
 #include "core/machine/event.h"
-#include "sched/proto/results/held_results.h"
+#include "sched/shared/proto/results/held_results.h"
 
 struct node;
 

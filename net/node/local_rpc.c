@@ -14,7 +14,7 @@
 #include "net/node/lifecycle.h"
 #include "net/node/node_listing.h"
 #include "net/node/stats.h"
-#include "sched/proto/results/held_results.h"
+#include "sched/shared/proto/results/held_results.h"
 #include "sched/store/external/external.h"
 #include "sched/store/status_listing.h"
 #include "sched/store/store.h"

@@ -8,7 +8,7 @@
 #include "core/base/bytes_ops.h"
 #include "core/base/minmax.h"
 #include "net/node/internal.h"
-#include "sched/api/workers.h"
+#include "sched/shared/api/workers.h"
 
 enum err member_removal_decode(struct bytes payload, struct member_removal *out)
 {

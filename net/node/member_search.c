@@ -9,7 +9,7 @@
 #include "core/proto/status_values.h"
 #include "gossip/swim.h"
 #include "net/node/internal.h"
-#include "sched/api/column_reader.h"
+#include "sched/shared/api/column_reader.h"
 
 #define ASKED_PER_POLL 128u
 #define ANSWER_WAIT_US UINT64_C(2000000)

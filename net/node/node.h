@@ -14,7 +14,7 @@
 #include "net/node/capacity.h"
 #include "net/node/host_status.h"
 #include "net/node/unfinished_jobs.h"
-#include "sched/proto/messages/output_protocol.h"
+#include "sched/shared/proto/messages/output_protocol.h"
 
 struct node;
 

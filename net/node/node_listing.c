@@ -12,8 +12,8 @@
 #include "net/node/internal.h"
 #include "net/node/routing.h"
 #include "sched/director/director.h"
-#include "sched/proto/exec/exec_options.h"
-#include "sched/state/schema_version.h"
+#include "sched/shared/proto/exec/exec_options.h"
+#include "sched/shared/state/schema_version.h"
 #include "sched/store/embedded/embedded.h"
 #include "sched/worker/worker.h"
 

@@ -19,7 +19,7 @@
 #include "net/node/store_host.h"
 #include "net/transport/link.h"
 #include "sched/director/director.h"
-#include "sched/state/schema_version.h"
+#include "sched/shared/state/schema_version.h"
 #include "sched/store/embedded/embedded.h"
 #include "sched/store/embedded/no_replica.h"
 #include "sched/store/external/external.h"

@@ -14,13 +14,13 @@
 #include "net/node/in_process_worker.h"
 #include "net/node/internal.h"
 #include "net/node/routing.h"
-#include "sched/api/policy.h"
 #include "sched/director/director.h"
-#include "sched/job/records/state_key.h"
-#include "sched/proto/messages/worker_protocol.h"
+#include "sched/files/transfer/transfer.h"
+#include "sched/shared/api/policy.h"
+#include "sched/shared/job/records/state_key.h"
+#include "sched/shared/proto/messages/worker_protocol.h"
 #include "sched/store/embedded/embedded.h"
 #include "sched/store/store.h"
-#include "sched/transfer/transfer.h"
 #include "sched/worker/worker.h"
 
 #define SAVE_TOKEN    1u

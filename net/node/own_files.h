@@ -2,7 +2,7 @@
 #pragma once
 
 #include "net/node/internal.h"
-#include "sched/transfer/transfer.h"
+#include "sched/files/transfer/transfer.h"
 
 /* transfer_check_own_files(), but pending until this node has once applied all that a leader has committed.
  * Before that, the records that pin its files may be missing. */

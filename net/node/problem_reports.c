@@ -12,8 +12,8 @@
 #include "net/node/internal.h"
 #include "net/node/routing.h"
 #include "net/transport/link.h"
-#include "sched/api/problem_access.h"
-#include "sched/api/problem_listing.h"
+#include "sched/shared/api/problem_access.h"
+#include "sched/shared/api/problem_listing.h"
 
 #define REPEAT_US (15 * SECOND_US)
 #define FORGET_US (3 * REPEAT_US)

@@ -10,13 +10,13 @@
 #pragma once
 
 #include "core/machine/event.h"
-#include "sched/api/problem.h"
+#include "sched/shared/api/problem.h"
 
 struct node;
 
 struct problem_report {
 	bool is_director;
-	struct bytes listing;   /* see sched/api/problem_listing.h */
+	struct bytes listing;   /* see sched/shared/api/problem_listing.h */
 	struct bytes reporters; /* from the director: the ids of the nodes that have problems */
 	/* UPGRADE_FROM(0.6.0): its nodes send some kinds of problem here. */
 	struct bytes second_listing;

@@ -8,11 +8,11 @@
 #include "net/node/health.h"
 #include "net/node/host_problems.h"
 #include "net/node/internal.h"
-#include "sched/api/problem_access.h"
-#include "sched/api/problem_causes.h"
-#include "sched/api/problem_listing.h"
 #include "sched/director/director.h"
-#include "sched/transfer/transfer.h"
+#include "sched/files/transfer/transfer.h"
+#include "sched/shared/api/problem_access.h"
+#include "sched/shared/api/problem_causes.h"
+#include "sched/shared/api/problem_listing.h"
 #include "sched/worker/worker.h"
 
 /* A check is due after the first. A node that nothing else wakes sleeps until the second. */

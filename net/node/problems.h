@@ -1,4 +1,4 @@
-/* Keeps this node's entries of the problem list (sched/api/problem.h) current, and serves the list.
+/* Keeps this node's entries of the problem list (sched/shared/api/problem.h) current, and serves the list.
  *
  * A scheduler's list is what it finds itself, and what other nodes have reported to it
  * (problem_reports.h). So it needs neither a quorum nor a director. */
@@ -6,7 +6,7 @@
 
 #include "core/proto/rpc.h"
 #include "net/node/problem_reports.h"
-#include "sched/api/health.h"
+#include "sched/shared/api/health.h"
 
 struct node;
 

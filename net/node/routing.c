@@ -7,7 +7,7 @@
 #include "gossip/swim.h"
 #include "net/node/dispatch.h"
 #include "net/transport/link.h"
-#include "sched/api/workers.h"
+#include "sched/shared/api/workers.h"
 #include "sched/store/embedded/embedded.h"
 #include "sched/store/external/external.h"
 #include "sched/worker/worker.h"

@@ -8,7 +8,7 @@
 #include "net/node/internal.h"
 #include "net/transport/frame.h"
 #include "net/transport/link.h"
-#include "sched/proto/messages/session_protocol.h"
+#include "sched/shared/proto/messages/session_protocol.h"
 #include "sched/worker/sessions.h"
 
 #define SESSIONS_MAX 4096u

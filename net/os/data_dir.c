@@ -19,8 +19,8 @@
 #include "net/os/safe_path.h"
 #include "net/os/sockaddr.h"
 #include "net/os/wal_prealloc.h"
-#include "sched/os/dir_pool.h"
-#include "sched/proto/files/disk_reserve.h"
+#include "sched/shared/proto/files/disk_reserve.h"
+#include "sched/worker/os/dir_pool.h"
 
 bool data_dir_name_is_valid(const char *name)
 {

@@ -10,7 +10,7 @@
 #include "core/os/clock.h"
 #include "core/proto/frame_types.h"
 #include "core/proto/rpc.h"
-#include "sched/os/session_socket.h"
+#include "sched/worker/os/session_socket.h"
 
 #define FIRST_REQUEST_TIMEOUT_MS 60000u
 #define SEND_TIMEOUT_S           10 /* an agent that reads nothing for this long must reconnect */

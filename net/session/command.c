@@ -16,9 +16,9 @@
 #include "core/proto/rpc.h"
 #include "net/session/job_signal.h"
 #include "net/session/slurm_context.h"
-#include "sched/os/interpreter.h"
-#include "sched/os/loader_variables.h"
-#include "sched/os/process_tree.h"
+#include "sched/worker/os/interpreter.h"
+#include "sched/worker/os/loader_variables.h"
+#include "sched/worker/os/process_tree.h"
 
 #define HANG_UP_GRACE_MS 5000
 #define HANG_UP_POLL_MS  10

@@ -18,7 +18,7 @@
 #include "net/session/command.h"
 #include "net/session/input_helper.h"
 #include "net/session/job_port.h"
-#include "sched/proto/exec/session_argv.h"
+#include "sched/shared/proto/exec/session_argv.h"
 
 /* The keeper may send SIGTERM to the job's first process this long before it signals us. */
 #define SIGTERM_DELAY_MS 300

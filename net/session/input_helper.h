@@ -4,7 +4,7 @@
  * has exited. The supervisor holds the pipe open too, and closes it only if the helper exits with 0. */
 #pragma once
 
-#include "sched/proto/exec/session_spec.h"
+#include "sched/shared/proto/exec/session_spec.h"
 
 /* Until the job has read this much, the helper reports what it has read, and the client consumes no
  * more of its own input than that. Afterwards the client reads ahead. */

@@ -11,7 +11,7 @@
  * That hangs the command up, and never ends its input: see command.h. */
 #pragma once
 
-#include "sched/proto/messages/session_protocol.h"
+#include "sched/shared/proto/messages/session_protocol.h"
 
 #define INPUT_TAG_SIZE 16u
 

@@ -16,7 +16,7 @@
 #include "core/os/fd.h"
 #include "core/os/linux_compat.h"
 #include "net/os/sockaddr.h"
-#include "sched/proto/messages/launcher_protocol.h"
+#include "sched/shared/proto/messages/launcher_protocol.h"
 
 #define LISTENERS_MAX 1024u /* with SO_REUSEPORT, a server can have one for each thread */
 /* A socket that one process is passing to another is briefly in neither. */

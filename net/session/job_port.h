@@ -12,7 +12,7 @@
 #pragma once
 
 #include "net/session/channels.h"
-#include "sched/os/process_tree.h"
+#include "sched/worker/os/process_tree.h"
 
 struct job_port {
 	uint16_t port;

@@ -12,9 +12,9 @@
 
 #include "core/base/signal_name.h"
 #include "core/proto/rpc.h"
-#include "sched/os/procfs.h"
-#include "sched/proto/exec/job_image.h"
-#include "sched/proto/exec/session_spec.h"
+#include "sched/shared/proto/exec/job_image.h"
+#include "sched/shared/proto/exec/session_spec.h"
+#include "sched/worker/os/procfs.h"
 
 #define PIDS_PER_TICK_MAX 16384
 

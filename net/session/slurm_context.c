@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "core/os/fd.h"
-#include "sched/proto/exec/slurm_job.h"
+#include "sched/shared/proto/exec/slurm_job.h"
 
 void slurm_context_enter(const char *program)
 {

@@ -7,7 +7,7 @@
  * filled. */
 #pragma once
 
-#include "sched/proto/messages/session_protocol.h"
+#include "sched/shared/proto/messages/session_protocol.h"
 
 #define STREAM_SEGMENTS 16u
 

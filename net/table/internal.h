@@ -1,7 +1,7 @@
 /* The parser for each format. The text is valid UTF-8, with LF line endings and no NUL. */
 #pragma once
 
-#include "sched/job/arrays/input_table.h"
+#include "sched/shared/job/arrays/input_table.h"
 
 MUST_USE bool table_read_csv(struct bytes text, struct input_table *table);
 MUST_USE bool table_read_json_lines(struct bytes text, struct input_table *table);

@@ -2,7 +2,7 @@
  * and witan-http link this folder, so that the agent needs neither libcsv nor Jansson. */
 #pragma once
 
-#include "sched/job/arrays/input_table.h"
+#include "sched/shared/job/arrays/input_table.h"
 
 /* Fill a new table with at least one row. Changes `content`. */
 MUST_USE bool table_file_read(struct buffer *content, struct input_table *table);

@@ -7,8 +7,8 @@
 #include <unistd.h>
 
 #include "core/os/fd.h"
-#include "sched/proto/files/job_files.h"
-#include "sched/proto/files/unsynced_marker.h"
+#include "sched/shared/proto/files/job_files.h"
+#include "sched/shared/proto/files/unsynced_marker.h"
 
 #define DIRECTORY_FLAGS (O_RDONLY | O_DIRECTORY | O_CLOEXEC)
 

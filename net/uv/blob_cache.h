@@ -1,5 +1,5 @@
 /* Deletes what a node has cached as a worker, before it stores blobs as a scheduler. Those files were
- * not synced (sched/transfer/cache.c), and must not be taken for durable copies. */
+ * not synced (sched/files/transfer/cache.c), and must not be taken for durable copies. */
 #pragma once
 
 /* Does nothing without UNSYNCED_MARKER, which is removed last. Sets errno on failure. */

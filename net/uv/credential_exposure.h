@@ -2,7 +2,7 @@
 #pragma once
 
 #include "core/config/config.h"
-#include "sched/proto/messages/credential_guard.h"
+#include "sched/shared/proto/messages/credential_guard.h"
 
 /* Fill in what the keeper must be told. False if there is nothing. It looks at the token file, if
  * there is one. */

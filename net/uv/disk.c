@@ -10,7 +10,7 @@
 #include "core/machine/outbox.h"
 #include "core/os/clock.h"
 #include "net/os/wal_prealloc.h"
-#include "sched/proto/files/job_files.h"
+#include "sched/shared/proto/files/job_files.h"
 
 /* Job output has its own lane, so that spool syncs and clients following output do not delay each
  * other. So does cleanup, because removing a job's files can take long, and so do uploads. */

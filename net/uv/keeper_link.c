@@ -10,9 +10,9 @@
 #include "core/base/must.h"
 #include "core/os/process.h"
 #include "net/uv/credential_exposure.h"
-#include "sched/keeper/os/client.h"
-#include "sched/proto/messages/keeper_protocol.h"
-#include "sched/proto/messages/keeper_rlimits.h"
+#include "sched/shared/proto/messages/keeper_protocol.h"
+#include "sched/shared/proto/messages/keeper_rlimits.h"
+#include "sched/worker/keeper/os/client.h"
 
 struct keeper_link {
 	uv_loop_t *loop;

@@ -32,8 +32,8 @@
 #include "net/uv/drivers.h"
 #include "net/uv/host_monitor.h"
 #include "net/uv/https.h"
-#include "sched/os/block_compression.h"
-#include "sched/os/job_user.h"
+#include "sched/worker/os/block_compression.h"
+#include "sched/worker/os/job_user.h"
 
 /* Rounds of deferred events in one turn, before the sockets are polled again. */
 #define TURN_ROUNDS_MAX 4u

@@ -14,7 +14,7 @@
 #include "core/os/pages.h"
 #include "net/os/sockaddr.h"
 #include "net/uv/stream_internal.h"
-#include "sched/os/session_socket.h"
+#include "sched/worker/os/session_socket.h"
 
 #define KEEPALIVE_IDLE_S 60
 /* Close a connection whose data stays unacknowledged this long. After a partition, TCP's backoff

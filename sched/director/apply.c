@@ -25,8 +25,8 @@
 #include "sched/director/leadership.h"
 #include "sched/director/model/audit.h"
 #include "sched/director/modules.h"
-#include "sched/job/records/codec.h"
-#include "sched/job/records/state_key.h"
+#include "sched/shared/job/records/codec.h"
+#include "sched/shared/job/records/state_key.h"
 
 static void apply_schema_version(struct director *d, uint32_t version)
 {

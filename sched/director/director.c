@@ -41,7 +41,7 @@
 #include "sched/director/modules.h"
 #include "sched/director/placement/demand.h"
 #include "sched/director/rpc/dispatch.h"
-#include "sched/job/records/state_key.h"
+#include "sched/shared/job/records/state_key.h"
 
 #define LEASE_MS_DEFAULT             60000u
 #define LONG_RUNNING_AFTER_S_DEFAULT 86400u

@@ -7,7 +7,7 @@
  * In:  notifications from the store, gossip and the node; link events; time zone files; client
  *      requests; and workers' attach requests, reports and lease requests.
  * Out: commit, fence and leadership requests to the store; NOTIFY_STOPPED; responses to clients;
- *      and the messages of sched/proto/messages/worker_protocol.h.
+ *      and the messages of sched/shared/proto/messages/worker_protocol.h.
  *
  * Invariants:
  *  1. A client gets a job id only after the job is durable. One idempotency key yields one job.
@@ -34,10 +34,10 @@
 #include "core/machine/event.h"
 #include "core/machine/outbox.h"
 #include "core/proto/rpc.h"
-#include "sched/api/workers.h"
 #include "sched/director/model/reboot_plan.h"
-#include "sched/job/records/result_copy.h"
-#include "sched/state/kv.h"
+#include "sched/shared/api/workers.h"
+#include "sched/shared/job/records/result_copy.h"
+#include "sched/shared/state/kv.h"
 
 struct credentials;
 struct director;
@@ -185,7 +185,7 @@ const struct worker_table *director_workers(const struct director *d);
 /* Update each group's `demand`, and return the table of the groups. Also works on a standby. */
 const struct worker_table *director_demand(struct director *d);
 
-/* Add what is wrong now (sched/api/problem.h). Visits every worker, flow and calendar entry. */
+/* Add what is wrong now (sched/shared/api/problem.h). Visits every worker, flow and calendar entry. */
 struct problem_list;
 void director_list_problems(const struct director *d, struct problem_list *list);
 

@@ -1,5 +1,4 @@
 /* Asks the director's modules for their entries of the problem list. */
-#include "sched/api/problem.h"
 #include "sched/director/control/access/key_rotation.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/always_problems.h"
@@ -12,6 +11,7 @@
 #include "sched/director/control/workers/reboots.h"
 #include "sched/director/control/workers/window_problems.h"
 #include "sched/director/control/workers/worker_problems.h"
+#include "sched/shared/api/problem.h"
 
 void director_list_problems(const struct director *d, struct problem_list *list)
 {

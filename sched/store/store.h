@@ -39,7 +39,7 @@
 #include "core/base/limits.h"
 #include "core/machine/event.h"
 #include "core/machine/outbox.h"
-#include "sched/state/kv.h"
+#include "sched/shared/state/kv.h"
 
 struct store;
 

@@ -6,7 +6,7 @@
 #include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "core/proto/rpc.h"
-#include "sched/proto/results/gaps_note.h"
+#include "sched/shared/proto/results/gaps_note.h"
 #include "sched/worker/internal.h"
 #include "sched/worker/needed_output.h"
 #include "sched/worker/needed_results.h"

@@ -7,8 +7,8 @@
 #include "core/base/grow.h"
 #include "core/base/minmax.h"
 #include "core/base/text.h"
-#include "sched/proto/exec/spool_path.h"
-#include "sched/proto/files/job_files.h"
+#include "sched/shared/proto/exec/spool_path.h"
+#include "sched/shared/proto/files/job_files.h"
 
 #define TABLE_FILE "spool/directories"
 

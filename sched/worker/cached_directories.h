@@ -9,7 +9,7 @@
 
 #include "core/machine/disk.h"
 #include "core/machine/outbox.h"
-#include "sched/proto/attempt.h"
+#include "sched/shared/proto/attempt.h"
 
 #define CACHED_DIRECTORIES_MAX 256u
 

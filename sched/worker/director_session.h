@@ -27,7 +27,7 @@
 #include "core/base/limits.h"
 #include "core/base/rng.h"
 #include "core/machine/event.h"
-#include "sched/proto/messages/worker_protocol.h"
+#include "sched/shared/proto/messages/worker_protocol.h"
 
 struct session_peer {
 	struct id id; /* none: unused entry */

@@ -3,9 +3,9 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "sched/api/host_disk.h"
-#include "sched/api/problem.h"
-#include "sched/proto/files/disk_reserve.h"
+#include "sched/shared/api/host_disk.h"
+#include "sched/shared/api/problem.h"
+#include "sched/shared/proto/files/disk_reserve.h"
 #include "sched/worker/internal.h"
 #include "sched/worker/needed_results.h"
 

@@ -1,7 +1,7 @@
 /* Watches the free space of the spool's disk. Job output bypasses the agent, and jobs fail on a full
  * disk, so it is measured before a job starts, while any runs, and rarely otherwise. */
 #include "core/base/minmax.h"
-#include "sched/proto/files/disk_reserve.h"
+#include "sched/shared/proto/files/disk_reserve.h"
 #include "sched/worker/internal.h"
 #include "sched/worker/needed_results.h"
 

@@ -4,7 +4,7 @@
  * also start in the ordinary way. Until then the start is withdrawn for any trouble, and the attempt
  * waits for its input as if nothing had happened. */
 #include "core/base/state_table.h"
-#include "sched/proto/messages/keeper_protocol.h"
+#include "sched/shared/proto/messages/keeper_protocol.h"
 #include "sched/worker/internal.h"
 
 /* The keeper queues each message in a socket that holds about 160, however slowly the job reads. */

@@ -1,5 +1,5 @@
 /* Recognizes an attempt whose supervisor has found its files damaged, or no room for them
- * (sched/proto/files/job_files.h). */
+ * (sched/shared/proto/files/job_files.h). */
 #include "core/proto/rpc.h"
 #include "sched/worker/internal.h"
 

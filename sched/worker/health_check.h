@@ -6,7 +6,7 @@
 
 #include "core/machine/event.h"
 #include "core/machine/outbox.h"
-#include "sched/proto/messages/self_test.h"
+#include "sched/shared/proto/messages/self_test.h"
 
 struct health_check_config {
 	const char *command; /* NULL or "": none */

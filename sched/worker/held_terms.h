@@ -1,8 +1,8 @@
-/* The latest lease terms (sched/proto/messages/lease_terms.h), on their way from the director to the keeper,
+/* The latest lease terms (sched/shared/proto/messages/lease_terms.h), on their way from the director to the keeper,
  * and the keeper's confirmation on its way back. */
 #pragma once
 
-#include "sched/proto/messages/worker_protocol.h"
+#include "sched/shared/proto/messages/worker_protocol.h"
 
 struct held_terms {
 	struct lease_terms terms; /* borrows from `graces` */

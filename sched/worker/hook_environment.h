@@ -1,7 +1,7 @@
 /* The variables of a prolog or an epilog. The worker and the launcher both use this. */
 #pragma once
 
-#include "sched/proto/messages/hook_order.h"
+#include "sched/shared/proto/messages/hook_order.h"
 
 #define HOOK_ENVIRONMENT_MAX 16384u
 

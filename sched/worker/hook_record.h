@@ -1,7 +1,7 @@
 /* The files in which a worker remembers that an attempt needs its epilog. hooks.h has the layout. */
 #pragma once
 
-#include "sched/proto/messages/hook_order.h"
+#include "sched/shared/proto/messages/hook_order.h"
 
 #define HOOKS_DIRECTORY  "hooks"
 #define HOOK_RECORD_FILE "record"

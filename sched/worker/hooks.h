@@ -30,9 +30,9 @@
 #include "core/machine/disk.h"
 #include "core/machine/event.h"
 #include "core/machine/outbox.h"
-#include "sched/proto/attempt.h"
-#include "sched/proto/end_reason.h"
-#include "sched/proto/messages/self_test.h"
+#include "sched/shared/proto/attempt.h"
+#include "sched/shared/proto/end_reason.h"
+#include "sched/shared/proto/messages/self_test.h"
 
 struct problem_list;
 struct worker;

@@ -1,6 +1,6 @@
 /* Decides when a worker with idle_leave_s leaves. That takes two lease grants that allow it. After the
  * first, the worker withdraws its slots. The second then proves that no assignment is on its way. */
-#include "sched/proto/results/result_moves.h"
+#include "sched/shared/proto/results/result_moves.h"
 #include "sched/worker/internal.h"
 #include "sched/worker/movable_files.h"
 

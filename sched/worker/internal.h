@@ -2,7 +2,7 @@
 #pragma once
 
 #include "core/base/clock_step.h"
-#include "sched/proto/messages/keeper_status.h"
+#include "sched/shared/proto/messages/keeper_status.h"
 #include "sched/worker/director_session.h"
 #include "sched/worker/health_check.h"
 #include "sched/worker/held_terms.h"

@@ -4,7 +4,7 @@
 #include <stdio.h>
 
 #include "core/base/text.h"
-#include "sched/proto/messages/launch_ticket.h"
+#include "sched/shared/proto/messages/launch_ticket.h"
 
 /* How an assignment names root, whose jobs run as on any other worker. */
 #define ROOT_OWNER "uid 0"

@@ -1,11 +1,11 @@
 /* Decides which of a worker's jobs must be isolated: all, none, or by default all but those of its own
- * user (sched/proto/messages/job_authors.h). A worker that cannot isolate starts none of them. */
+ * user (sched/shared/proto/messages/job_authors.h). A worker that cannot isolate starts none of them. */
 #pragma once
 
 #include "core/base/gpu_list.h"
 #include "core/machine/outbox.h"
 #include "core/proto/trust.h"
-#include "sched/proto/messages/worker_protocol.h"
+#include "sched/shared/proto/messages/worker_protocol.h"
 
 struct isolation_config {
 	bool always;

@@ -5,11 +5,11 @@
 
 #include "core/base/bytes_ops.h"
 #include "core/base/must.h"
-#include "sched/proto/exec/job_tmpdir.h"
-#include "sched/proto/exec/owner_cache.h"
-#include "sched/proto/exec/reserved_variables.h"
-#include "sched/proto/exec/slurm_job.h"
-#include "sched/proto/files/job_inputs.h"
+#include "sched/shared/proto/exec/job_tmpdir.h"
+#include "sched/shared/proto/exec/owner_cache.h"
+#include "sched/shared/proto/exec/reserved_variables.h"
+#include "sched/shared/proto/exec/slurm_job.h"
+#include "sched/shared/proto/files/job_inputs.h"
 #include "sched/worker/device_env.h"
 
 #define WORKER_ENV_MAX (25u + SECRETS_MAX) /* variables that the worker adds */

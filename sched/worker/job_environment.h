@@ -3,7 +3,7 @@
 #pragma once
 
 #include "core/base/gpu_list.h"
-#include "sched/proto/messages/worker_protocol.h"
+#include "sched/shared/proto/messages/worker_protocol.h"
 
 /* The node that a job runs on. The strings are borrowed. */
 struct job_host {

@@ -2,7 +2,7 @@
 #include "sched/worker/movable_files.h"
 
 #include "core/base/minmax.h"
-#include "sched/proto/results/result_moves.h"
+#include "sched/shared/proto/results/result_moves.h"
 
 static struct movable_file of_archive(const struct needed_cursor *held)
 {

@@ -3,8 +3,8 @@
 
 #include "core/base/bytes_ops.h"
 #include "core/base/minmax.h"
-#include "sched/api/problem.h"
-#include "sched/proto/results/result_moves.h"
+#include "sched/shared/api/problem.h"
+#include "sched/shared/proto/results/result_moves.h"
 #include "sched/worker/internal.h"
 #include "sched/worker/movable_files.h"
 

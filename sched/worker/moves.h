@@ -1,8 +1,8 @@
-/* The worker's side of sched/proto/results/result_moves.h. */
+/* The worker's side of sched/shared/proto/results/result_moves.h. */
 #pragma once
 
 #include "core/machine/outbox.h"
-#include "sched/proto/results/held_results.h"
+#include "sched/shared/proto/results/held_results.h"
 
 struct worker_moves {
 	uint64_t until_us; /* results are moved before this time */

@@ -4,8 +4,8 @@
 #include "core/base/bytes_ops.h"
 #include "core/base/minmax.h"
 #include "core/base/must.h"
-#include "sched/proto/files/tar_scanner.h"
-#include "sched/proto/results/result_moves.h"
+#include "sched/shared/proto/files/tar_scanner.h"
+#include "sched/shared/proto/results/result_moves.h"
 
 /* An archive without entries has only its end marker. */
 #define EMPTY_ARCHIVE_SIZE (UINT64_C(2) * TAR_BLOCK_SIZE)

@@ -1,11 +1,11 @@
-/* The result archives in the spool, and their states (sched/proto/results/result_checks.h).
+/* The result archives in the spool, and their states (sched/shared/proto/results/result_checks.h).
  *
  * An attempt with a needed archive is in the spool's table or in its `needed` queue, and no limit
  * evicts it. The director bounds them. Any other archive is ordinary output. */
 #pragma once
 
 #include "core/machine/outbox.h"
-#include "sched/proto/messages/output_protocol.h"
+#include "sched/shared/proto/messages/output_protocol.h"
 #include "sched/worker/spool.h"
 
 /* Keep the results of an attempt that has just ended, in place of those that they replace. `header` is

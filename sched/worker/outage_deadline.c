@@ -3,8 +3,8 @@
 
 #include "core/base/minmax.h"
 #include "core/base/text.h"
-#include "sched/api/problem.h"
-#include "sched/proto/messages/attempt_lease.h"
+#include "sched/shared/api/problem.h"
+#include "sched/shared/proto/messages/attempt_lease.h"
 #include "sched/worker/internal.h"
 
 #define ONE_SECOND_US UINT64_C(1000000)

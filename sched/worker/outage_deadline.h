@@ -3,7 +3,7 @@
  * The keeper enforces that by itself. The agent follows the same terms only to tell the operator. */
 #pragma once
 
-#include "sched/proto/messages/lease_terms.h"
+#include "sched/shared/proto/messages/lease_terms.h"
 
 struct problem_list;
 struct worker;

@@ -3,8 +3,8 @@
 
 #include "core/base/bytes_ops.h"
 #include "core/base/minmax.h"
-#include "sched/proto/exec/spool_path.h"
-#include "sched/proto/results/results_footer.h"
+#include "sched/shared/proto/exec/spool_path.h"
+#include "sched/shared/proto/results/results_footer.h"
 
 struct output_export output_export_begin(struct attempt attempt, uint64_t offset,
 					 const struct output_index_entry *final_entry)

@@ -1,10 +1,10 @@
-/* Reads one chunk of an attempt's output as an archive (sched/proto/exec/output_archive.h). Nothing is
+/* Reads one chunk of an attempt's output as an archive (sched/shared/proto/exec/output_archive.h). Nothing is
  * written, so it also works on a full disk. */
 #pragma once
 
 #include "core/machine/event.h"
 #include "core/machine/outbox.h"
-#include "sched/proto/exec/output_archive.h"
+#include "sched/shared/proto/exec/output_archive.h"
 
 struct output_export {
 	struct attempt attempt;

@@ -1,4 +1,4 @@
-/* The attempts whose output a reader holds on this worker (sched/proto/exec/output_hold.h).
+/* The attempts whose output a reader holds on this worker (sched/shared/proto/exec/output_hold.h).
  *
  * A reader that has been sent more than a pipe surely takes may stall, and then cannot repeat its hold
  * after a restart of the agent. So those holds are saved in OUTPUT_HOLDS_FILE, without a sync. Each
@@ -6,8 +6,8 @@
 #pragma once
 
 #include "core/base/bytes.h"
-#include "sched/proto/exec/output_hold.h"
-#include "sched/proto/messages/worker_protocol.h"
+#include "sched/shared/proto/exec/output_hold.h"
+#include "sched/shared/proto/messages/worker_protocol.h"
 
 #define OUTPUT_HOLDS_FILE       "spool/holds"
 #define OUTPUT_HOLD_RECORD_SIZE (sizeof(struct id) + 8u + 4u)

@@ -8,7 +8,7 @@
 #include "core/base/must.h"
 #include "core/machine/respond.h"
 #include "core/proto/rpc.h"
-#include "sched/proto/messages/keeper_protocol.h"
+#include "sched/shared/proto/messages/keeper_protocol.h"
 #include "sched/worker/lost_output.h"
 #include "sched/worker/needed_results.h"
 #include "sched/worker/reader_holds.h"

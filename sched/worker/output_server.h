@@ -1,4 +1,4 @@
-/* The output server handles long-poll reads of job output (sched/proto/messages/output_protocol.h). It
+/* The output server handles long-poll reads of job output (sched/shared/proto/messages/output_protocol.h). It
  * responds when data is available, the attempt has ended, or the request's wait time is over.
  *
  *   DUE --scheduled--> READING --reads complete--> (response)

@@ -1,4 +1,4 @@
-/* The agent's part in attempts with a lease of their own (sched/proto/messages/own_lease.h), and in those
+/* The agent's part in attempts with a lease of their own (sched/shared/proto/messages/own_lease.h), and in those
  * of jobs with `always`. */
 #pragma once
 

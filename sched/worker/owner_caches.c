@@ -8,7 +8,7 @@
 
 #include "core/base/grow.h"
 #include "core/base/minmax.h"
-#include "sched/proto/files/disk_reserve.h"
+#include "sched/shared/proto/files/disk_reserve.h"
 #include "sched/worker/internal.h"
 
 /* Beyond this number, a new cache displaces the one that has been unused for longest. */

@@ -1,4 +1,4 @@
-/* Names each owner's cache directory (sched/proto/exec/owner_cache.h), and evicts it.
+/* Names each owner's cache directory (sched/shared/proto/exec/owner_cache.h), and evicts it.
  *
  * A cache is in use while an attempt that has it is starting or running. Only an unused one is evicted,
  * and the owner's next attempt gets another name, so it never sees a cache that is partly deleted.
@@ -7,9 +7,9 @@
 #pragma once
 
 #include "core/machine/outbox.h"
-#include "sched/proto/exec/owner_cache.h"
-#include "sched/proto/messages/keeper_status.h"
-#include "sched/proto/messages/worker_protocol.h"
+#include "sched/shared/proto/exec/owner_cache.h"
+#include "sched/shared/proto/messages/keeper_status.h"
+#include "sched/shared/proto/messages/worker_protocol.h"
 
 struct worker;
 

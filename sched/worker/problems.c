@@ -2,7 +2,7 @@
 #include <stdio.h>
 
 #include "core/base/minmax.h"
-#include "sched/api/problem.h"
+#include "sched/shared/api/problem.h"
 #include "sched/worker/internal.h"
 
 #define CLOCK_SKEW_MAX_US  INT64_C(5000000)

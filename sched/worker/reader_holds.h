@@ -3,7 +3,7 @@
 #pragma once
 
 #include "core/machine/outbox.h"
-#include "sched/proto/messages/output_protocol.h"
+#include "sched/shared/proto/messages/output_protocol.h"
 #include "sched/worker/spool.h"
 
 /* Take the hold of a request that gets `chunk`, or that waits if that is NULL. Returns the hold that is

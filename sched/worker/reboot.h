@@ -3,7 +3,7 @@
 
 #include "core/machine/event.h"
 #include "core/machine/outbox.h"
-#include "sched/proto/messages/reboot_protocol.h"
+#include "sched/shared/proto/messages/reboot_protocol.h"
 
 struct worker;
 

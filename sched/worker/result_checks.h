@@ -1,9 +1,9 @@
-/* The worker's side of sched/proto/results/result_checks.h. It asks about its archives in rounds, one frame
+/* The worker's side of sched/shared/proto/results/result_checks.h. It asks about its archives in rounds, one frame
  * at a time. */
 #pragma once
 
 #include "core/machine/outbox.h"
-#include "sched/proto/results/result_checks.h"
+#include "sched/shared/proto/results/result_checks.h"
 
 struct worker_result_checks {
 	struct result_room room; /* as the director knows it */

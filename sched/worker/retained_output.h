@@ -4,8 +4,8 @@
 
 #include <stdint.h>
 
-#include "sched/proto/exec/output_index.h"
-#include "sched/proto/results/result_checks.h"
+#include "sched/shared/proto/exec/output_index.h"
+#include "sched/shared/proto/results/result_checks.h"
 
 /* Whether anybody has read all of an archive, and whether the director has been told. */
 enum receipt { RECEIPT_NONE, RECEIPT_NEW, RECEIPT_REPORTED };

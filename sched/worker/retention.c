@@ -2,7 +2,7 @@
  * or the disk runs low. Needed results, and held or needed output, are not evicted. */
 #include "core/base/minmax.h"
 #include "core/base/must.h"
-#include "sched/proto/files/disk_reserve.h"
+#include "sched/shared/proto/files/disk_reserve.h"
 #include "sched/worker/internal.h"
 #include "sched/worker/needed_results.h"
 

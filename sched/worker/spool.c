@@ -11,7 +11,7 @@
 #include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "core/base/state_table.h"
-#include "sched/proto/released_texts.h"
+#include "sched/shared/proto/released_texts.h"
 
 #define SPOOL_VERSION 1u
 /* command, environment and options */

@@ -6,14 +6,14 @@
  *   spool/JOB.STEP.NUMBER/
  *       order                    assignment, accept time and boot id, while waiting to start
  *       out, err                 job output, written by the keeper
- *       out.index                output timestamps (sched/proto/exec/output_index.h)
- *       out.files                result files (sched/proto/files/job_files.h)
+ *       out.index                output timestamps (sched/shared/proto/exec/output_index.h)
+ *       out.files                result files (sched/shared/proto/files/job_files.h)
  *       released                 the result files may be evicted (needed_results.h)
  *       delivered                a client or dependent has read all of them
  *       work/                    private workdir, if the attempt has one
  *       unpacked/                what that was, if its files could not be packed, or as cache
  *       status                   result, once acknowledged or after a second without that
- *   spool/tmp-KEY/               temporary directory (sched/proto/exec/job_tmpdir.h)
+ *   spool/tmp-KEY/               temporary directory (sched/shared/proto/exec/job_tmpdir.h)
  *   spool/JOB.RUN/               workdir shared by a job's steps (workdir_table.h)
  *   spool/isolated.JOB.RUN       a step ran isolated in that workdir
  *
@@ -33,12 +33,12 @@
 #include "core/base/bytes.h"
 #include "core/base/limits.h"
 #include "core/machine/disk.h"
-#include "sched/proto/exec/spool_path.h"
-#include "sched/proto/files/part_order.h"
-#include "sched/proto/messages/keeper_protocol.h"
-#include "sched/proto/messages/worker_protocol.h"
-#include "sched/proto/results/held_results.h"
-#include "sched/proto/results/save_failure.h"
+#include "sched/shared/proto/exec/spool_path.h"
+#include "sched/shared/proto/files/part_order.h"
+#include "sched/shared/proto/messages/keeper_protocol.h"
+#include "sched/shared/proto/messages/worker_protocol.h"
+#include "sched/shared/proto/results/held_results.h"
+#include "sched/shared/proto/results/save_failure.h"
 #include "sched/worker/cached_directories.h"
 #include "sched/worker/evictable_output.h"
 #include "sched/worker/outage_deadline.h"

@@ -1,10 +1,10 @@
-/* Names the temporary directories of attempts, and removes them. See sched/proto/exec/job_tmpdir.h. */
+/* Names the temporary directories of attempts, and removes them. See sched/shared/proto/exec/job_tmpdir.h. */
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 
 #include "core/base/grow.h"
-#include "sched/proto/exec/job_tmpdir.h"
+#include "sched/shared/proto/exec/job_tmpdir.h"
 #include "sched/worker/internal.h"
 
 uint64_t tmpdir_key(struct attempt attempt)

@@ -10,7 +10,7 @@
 #include "core/base/must.h"
 #include "core/machine/log_event.h"
 #include "core/proto/rpc.h"
-#include "sched/state/schema_version.h"
+#include "sched/shared/state/schema_version.h"
 #include "sched/worker/internal.h"
 #include "sched/worker/own_leases.h"
 

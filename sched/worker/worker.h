@@ -32,11 +32,11 @@
 #include "core/machine/disk.h"
 #include "core/machine/event.h"
 #include "core/machine/outbox.h"
-#include "sched/proto/files/job_files.h"
-#include "sched/proto/files/part_order.h"
-#include "sched/proto/messages/output_protocol.h"
-#include "sched/proto/messages/self_test.h"
-#include "sched/proto/resources.h"
+#include "sched/shared/proto/files/job_files.h"
+#include "sched/shared/proto/files/part_order.h"
+#include "sched/shared/proto/messages/output_protocol.h"
+#include "sched/shared/proto/messages/self_test.h"
+#include "sched/shared/proto/resources.h"
 #include "sched/worker/health_check.h"
 #include "sched/worker/hooks.h"
 #include "sched/worker/isolation.h"
@@ -60,7 +60,7 @@ struct worker_config {
 	uint64_t output_keep_s;      /* 0: results have no term, and cache stays for TERM_S */
 	uint64_t spool_max;          /* maximum bytes of retained output; 0: unlimited */
 	char name[NAME_MAX_LEN + 1];
-	/* see sched/proto/messages/config_compat.h */
+	/* see sched/shared/proto/messages/config_compat.h */
 	char shared_settings[SHARED_SETTINGS_MAX];
 	const char *data_dir;       /* absolute; copied */
 	const char *socket;         /* WITAN_SOCKET of jobs, or NULL; copied */
@@ -203,7 +203,7 @@ struct worker_health {
 
 struct worker_health worker_health(const struct worker *w);
 
-/* Add what is wrong now (sched/api/problem.h). The node may know before the worker's session does
+/* Add what is wrong now (sched/shared/api/problem.h). The node may know before the worker's session does
  * that it `lacks_director`. */
 struct problem_list;
 void worker_list_problems(const struct worker *w, uint64_t now_us, uint64_t wall_us,

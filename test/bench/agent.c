@@ -17,8 +17,8 @@
 #include "cli/setup/ports.h"
 #include "core/base/must.h"
 #include "core/proto/identity.h"
-#include "sched/job/records/codec.h"
-#include "sched/job/spec/submit_request.h"
+#include "sched/shared/job/records/codec.h"
+#include "sched/shared/job/spec/submit_request.h"
 
 #define PATIENCE_MS 30000
 #define AGENTS_MAX  8u

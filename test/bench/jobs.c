@@ -20,8 +20,8 @@
 
 #include "core/base/must.h"
 #include "core/proto/listing.h"
-#include "sched/api/jobs.h"
-#include "sched/job/records/codec.h"
+#include "sched/shared/api/jobs.h"
+#include "sched/shared/job/records/codec.h"
 #include "test/bench/agent.h"
 #include "test/bench/bare.h"
 #include "test/bench/gearman.h"

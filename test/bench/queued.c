@@ -12,8 +12,8 @@
 #include <unistd.h>
 
 #include "core/base/must.h"
-#include "sched/job/records/codec.h"
-#include "sched/job/spec/idempotency.h"
+#include "sched/shared/job/records/codec.h"
+#include "sched/shared/job/spec/idempotency.h"
 #include "test/bench/agent.h"
 
 #define COUNT       100000u

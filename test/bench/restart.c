@@ -6,7 +6,7 @@
 
 #include "core/base/must.h"
 #include "net/os/data_dir.h"
-#include "sched/state/batch.h"
+#include "sched/shared/state/batch.h"
 #include "sched/store/encryption.h"
 #include "sched/store/raft/voters.h"
 #include "sched/store/raft/wal.h"

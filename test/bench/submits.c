@@ -13,7 +13,7 @@
 
 #include "core/os/clock.h"
 #include "net/os/sockaddr.h"
-#include "sched/job/spec/idempotency.h"
+#include "sched/shared/job/spec/idempotency.h"
 #include "test/bench/agent.h"
 
 #define CONNECTIONS 64

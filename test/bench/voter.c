@@ -13,7 +13,7 @@
 #include "core/proto/node_info.h"
 #include "net/node/internal.h"
 #include "net/uv/loop.h"
-#include "sched/state/batch.h"
+#include "sched/shared/state/batch.h"
 #include "sched/store/embedded/status.h"
 #include "test/bench/bench.h"
 

@@ -51,6 +51,7 @@ class SourceTree:
 
     def unit_tests_beside(self, path: str) -> set[str]:
         """The unit tests of the file's folder, or else of the nearest folder above it that has any."""
+        path = re.sub(r"^sched/(shared|files|worker)/(?=\w+/)", "sched/", path)  # their tests have no such level
         folder = dirname("test/unit/" + path.removeprefix("test/unit/"))
         while folder != "test/unit":
             found = {test for test in self.unit_tests if dirname(test) == folder}

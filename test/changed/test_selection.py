@@ -27,7 +27,7 @@ sim-fair-share ci - 1 covers=test/sim/fair_share.c -- true
 sim-many all - 1 covers=core -- true
 lab/expiry ci 5 1
 lab/output ci 5 1
-lab/mixed ci 5 1 builds=previous covers=cli/cmd required-for=sched/state
+lab/mixed ci 5 1 builds=previous covers=cli/cmd required-for=sched/shared/state
 lab/slow ci 200 1 covers=cli/cmd
 [Workers] covers=sched/worker
 lab/outage ci 5 1
@@ -51,8 +51,8 @@ FILES = {
     "test/sim/main.c": '#include "sched/worker/lease.h"\n',
     "test/sim/fair_share.c": "",
     "test/proof/main.c": '#include "core/base/crc.h"\n',
-    "sched/state/kv.c": "",
-    "sched/state/README.md": "",
+    "sched/shared/state/kv.c": "",
+    "sched/shared/state/README.md": "",
     "test/check": '#!/bin/bash\necho "check $* / $TEST / $LINT_ONLY"; exit 3\n',
     "test/manifest": MANIFEST,
     "test/lab/package/levels.py": "",
@@ -167,8 +167,8 @@ class SmallRepository(unittest.TestCase):
         self.assertEqual(names(self.select("test/lab/package/levels.py").labs), {"soak"})
 
     def test_required_lab_runs_although_its_release_is_not_built(self) -> None:
-        self.assertEqual(names(self.select("sched/state/kv.c").labs), {"mixed"})
-        self.assertEqual(self.select("sched/state/README.md").labs, {})
+        self.assertEqual(names(self.select("sched/shared/state/kv.c").labs), {"mixed"})
+        self.assertEqual(self.select("sched/shared/state/README.md").labs, {})
 
     def test_slow_labs_and_those_of_unbuilt_releases_run_only_if_changed(self) -> None:
         selection = self.select("cli/cmd/logs.c")
@@ -216,9 +216,9 @@ class SmallRepository(unittest.TestCase):
 class RealTree(unittest.TestCase):
     def test_a_change_to_stored_state_or_to_a_lab_picks_its_lab(self) -> None:
         tree = SourceTree(HERE.parents[1])
-        for path, lab in (("sched/state/schema_version.h", "lab/upgrade-data"),
-                          ("sched/job/records/codec.c", "lab/upgrade-data"),
-                          ("sched/auth/records.c", "lab/upgrade-secure"),
+        for path, lab in (("sched/shared/state/schema_version.h", "lab/upgrade-data"),
+                          ("sched/shared/job/records/codec.c", "lab/upgrade-data"),
+                          ("sched/shared/auth/records.c", "lab/upgrade-secure"),
                           ("test/lab/jobs/combination/dimensions.py", "lab/combinations/short"),
                           ("test/lab/weather", "lab/weather")):
             self.assertIn(path, tree.files)

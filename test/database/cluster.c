@@ -6,8 +6,8 @@
 #include "core/base/must.h"
 #include "net/fetch/reader.h"
 #include "net/node/database_open.h"
-#include "sched/state/batch.h"
-#include "sched/state/schema_version.h"
+#include "sched/shared/state/batch.h"
+#include "sched/shared/state/schema_version.h"
 #include "sched/store/embedded/embedded.h"
 
 #define WAIT_MAX_MS    60000u

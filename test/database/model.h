@@ -6,7 +6,7 @@
 
 #include "core/config/config.h"
 #include "core/proto/fetch.h"
-#include "sched/state/kv.h"
+#include "sched/shared/state/kv.h"
 
 struct database_model {
 	enum config_store kind;

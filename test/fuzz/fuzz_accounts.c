@@ -4,9 +4,9 @@
 #include <string.h>
 
 #include "core/base/must.h"
-#include "sched/api/accounts.h"
-#include "sched/auth/account_records.h"
-#include "sched/auth/owner.h"
+#include "sched/shared/api/accounts.h"
+#include "sched/shared/auth/account_records.h"
+#include "sched/shared/auth/owner.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -1,7 +1,7 @@
 /* The inputs of arrays: index lists and lists of lines, as text and encoded. */
 #include "core/base/must.h"
-#include "sched/job/arrays/array.h"
-#include "sched/job/arrays/lines.h"
+#include "sched/shared/job/arrays/array.h"
+#include "sched/shared/job/arrays/lines.h"
 #include "test/fuzz/accepted.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

@@ -4,9 +4,9 @@
 
 #include "core/base/limits.h"
 #include "core/base/must.h"
-#include "sched/api/backup_appender.h"
 #include "sched/director/model/restored_state.h"
-#include "sched/state/backup_file.h"
+#include "sched/shared/api/backup_appender.h"
+#include "sched/shared/state/backup_file.h"
 #include "test/fuzz/accepted.h"
 
 enum { BODY_AT = 4 + BACKUP_NONCE_LEN, TAG_LEN = 16, PLAIN_MAX = 4096 };

@@ -3,7 +3,7 @@
 #include <stdint.h>
 
 #include "core/base/must.h"
-#include "sched/state/batch.h"
+#include "sched/shared/state/batch.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -3,7 +3,7 @@
 #include "core/base/crc.h"
 #include "core/base/minmax.h"
 #include "core/base/must.h"
-#include "sched/proto/files/blob_hash.h"
+#include "sched/shared/proto/files/blob_hash.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

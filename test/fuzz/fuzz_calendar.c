@@ -2,8 +2,8 @@
 #include <string.h>
 
 #include "core/base/must.h"
-#include "sched/calendar/calendar.h"
-#include "sched/job/file/service.h"
+#include "sched/shared/calendar/calendar.h"
+#include "sched/shared/job/file/service.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "core/base/must.h"
-#include "sched/image/cdi.h"
+#include "sched/worker/image/cdi.h"
 
 #define LIBRARY      "libcuda.so.550.1"
 #define LIBRARY_LINK "libcuda.so.1"

@@ -3,7 +3,7 @@
 
 #include "core/base/must.h"
 #include "core/proto/credentials.h"
-#include "sched/api/keys.h"
+#include "sched/shared/api/keys.h"
 
 #define CHECKSUM_LEN 16u
 

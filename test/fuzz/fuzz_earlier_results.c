@@ -11,8 +11,8 @@
 #include <unistd.h>
 
 #include "core/base/must.h"
-#include "sched/archive/earlier_results.h"
-#include "sched/proto/files/path_pattern.h"
+#include "sched/files/archive/earlier_results.h"
+#include "sched/shared/proto/files/path_pattern.h"
 #include "test/fuzz/tar_checksums.h"
 
 #define PATTERNS   BYTES("out\n*.log")

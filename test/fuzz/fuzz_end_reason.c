@@ -4,8 +4,8 @@
 #include <string.h>
 
 #include "core/base/must.h"
-#include "sched/old_data/job_reasons.h"
-#include "sched/proto/released_texts.h"
+#include "sched/shared/old_data/job_reasons.h"
+#include "sched/shared/proto/released_texts.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

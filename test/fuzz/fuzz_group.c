@@ -6,7 +6,7 @@
 #include "core/base/must.h"
 #include "sched/director/model/worker_group.h"
 #include "sched/director/placement/placement.h"
-#include "sched/job/spec/spec.h"
+#include "sched/shared/job/spec/spec.h"
 #include "sched/worker/host_load.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

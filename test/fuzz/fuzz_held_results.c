@@ -2,7 +2,7 @@
 #include <string.h>
 
 #include "core/base/must.h"
-#include "sched/proto/results/held_results.h"
+#include "sched/shared/proto/results/held_results.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

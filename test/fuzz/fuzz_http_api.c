@@ -1,9 +1,9 @@
 /* Requests to the HTTP API. The input is a request in the format of fake_init(), and then RPC
  * responses, each as a form feed, an exit code and a body. */
-#include "sched/api/calendar.h"
-#include "sched/api/groups.h"
-#include "sched/api/services.h"
-#include "sched/job/spec/submit_request.h"
+#include "sched/shared/api/calendar.h"
+#include "sched/shared/api/groups.h"
+#include "sched/shared/api/services.h"
+#include "sched/shared/job/spec/submit_request.h"
 #include "test/unit/net/http/api/fake_exchange.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

@@ -4,9 +4,9 @@
 #include <string.h>
 
 #include "core/base/must.h"
-#include "sched/image/config.h"
-#include "sched/proto/exec/exec_strings.h"
-#include "sched/supervisor/plan.h"
+#include "sched/shared/proto/exec/exec_strings.h"
+#include "sched/worker/image/config.h"
+#include "sched/worker/supervisor/plan.h"
 #include "test/fuzz/accepted.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

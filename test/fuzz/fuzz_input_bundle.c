@@ -19,8 +19,8 @@
 #include <unistd.h>
 
 #include "core/base/must.h"
-#include "sched/archive/inputs.h"
-#include "sched/proto/files/job_inputs.h"
+#include "sched/files/archive/inputs.h"
+#include "sched/shared/proto/files/job_inputs.h"
 #include "test/fuzz/tar_checksums.h"
 
 #define FLAG_WRONG_ARCHIVE_HASH 1u

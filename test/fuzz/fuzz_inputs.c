@@ -2,7 +2,7 @@
 #include <string.h>
 
 #include "core/base/must.h"
-#include "sched/api/inputs.h"
+#include "sched/shared/api/inputs.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

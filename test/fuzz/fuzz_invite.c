@@ -5,9 +5,9 @@
 
 #include "core/base/must.h"
 #include "core/proto/enrol_info.h"
-#include "sched/api/invites.h"
-#include "sched/auth/certified_record.h"
-#include "sched/auth/invite_record.h"
+#include "sched/shared/api/invites.h"
+#include "sched/shared/auth/certified_record.h"
+#include "sched/shared/auth/invite_record.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -2,7 +2,7 @@
 #include <string.h>
 
 #include "core/base/must.h"
-#include "sched/job/file/job_file.h"
+#include "sched/shared/job/file/job_file.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

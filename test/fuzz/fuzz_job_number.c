@@ -1,7 +1,7 @@
 /* The record of the jobs' numbering: an accepted one can be written again. */
 #include "core/base/limits.h"
 #include "core/base/must.h"
-#include "sched/job/records/job_number.h"
+#include "sched/shared/job/records/job_number.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

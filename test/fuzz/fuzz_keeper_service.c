@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "core/base/must.h"
-#include "sched/keeper/os/service.h"
+#include "sched/worker/keeper/os/service.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -3,10 +3,10 @@
 #include <string.h>
 
 #include "core/base/must.h"
-#include "sched/proto/messages/credential_guard.h"
-#include "sched/proto/messages/keeper_protocol.h"
-#include "sched/proto/messages/keeper_rlimits.h"
-#include "sched/proto/messages/keeper_status.h"
+#include "sched/shared/proto/messages/credential_guard.h"
+#include "sched/shared/proto/messages/keeper_protocol.h"
+#include "sched/shared/proto/messages/keeper_rlimits.h"
+#include "sched/shared/proto/messages/keeper_status.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

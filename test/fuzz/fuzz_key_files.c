@@ -5,7 +5,7 @@
 
 #include "core/base/must.h"
 #include "core/proto/identity.h"
-#include "sched/os/credential_files.h"
+#include "sched/worker/os/credential_files.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

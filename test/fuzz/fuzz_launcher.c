@@ -5,15 +5,15 @@
 
 #include "core/base/must.h"
 #include "core/proto/identity.h"
-#include "sched/launcher/check.h"
-#include "sched/launcher/name_services.h"
-#include "sched/launcher/shell_words.h"
-#include "sched/launcher/subordinate_ids.h"
-#include "sched/proto/exec/exec_strings.h"
-#include "sched/proto/exec/owner_cache.h"
+#include "sched/shared/proto/exec/exec_strings.h"
+#include "sched/shared/proto/exec/owner_cache.h"
 #include "sched/worker/hook_environment.h"
 #include "sched/worker/hook_record.h"
 #include "sched/worker/job_environment.h"
+#include "sched/worker/launcher/check.h"
+#include "sched/worker/launcher/name_services.h"
+#include "sched/worker/launcher/shell_words.h"
+#include "sched/worker/launcher/subordinate_ids.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

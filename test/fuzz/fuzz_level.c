@@ -1,6 +1,6 @@
 /* The level's row: whatever it holds, it is a level, and one that is written back is the same. */
 #include "core/base/must.h"
-#include "sched/state/schema_version.h"
+#include "sched/shared/state/schema_version.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -4,7 +4,7 @@
 
 #include "core/base/limits.h"
 #include "core/base/must.h"
-#include "sched/proto/messages/worker_protocol.h"
+#include "sched/shared/proto/messages/worker_protocol.h"
 #include "test/fuzz/round_trip.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

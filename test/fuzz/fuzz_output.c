@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "core/base/must.h"
-#include "sched/proto/messages/output_protocol.h"
+#include "sched/shared/proto/messages/output_protocol.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -1,7 +1,7 @@
 /* A scheduler's copy of output, whose head comes from a worker. */
 #include "core/base/minmax.h"
 #include "core/base/must.h"
-#include "sched/proto/exec/output_archive.h"
+#include "sched/shared/proto/exec/output_archive.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

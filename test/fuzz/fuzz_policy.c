@@ -3,7 +3,7 @@
 
 #include "core/base/must.h"
 #include "core/config/policy.h"
-#include "sched/api/policy.h"
+#include "sched/shared/api/policy.h"
 #include "test/fuzz/round_trip.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

@@ -1,8 +1,8 @@
 /* A node's report of its problems, and the listing in it. */
 #include "core/base/must.h"
 #include "net/node/problem_reports.h"
-#include "sched/api/problem_access.h"
-#include "sched/api/problem_listing.h"
+#include "sched/shared/api/problem_access.h"
+#include "sched/shared/api/problem_listing.h"
 #include "test/fuzz/accepted.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

@@ -2,9 +2,9 @@
 #include <sodium.h>
 
 #include "core/base/must.h"
-#include "sched/api/reboots.h"
-#include "sched/launcher/check.h"
-#include "sched/proto/messages/reboot_protocol.h"
+#include "sched/shared/api/reboots.h"
+#include "sched/shared/proto/messages/reboot_protocol.h"
+#include "sched/worker/launcher/check.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -4,9 +4,9 @@
 #include "cli/job/sweep/results_index.h"
 #include "cli/job/sweep/shared_files.h"
 #include "core/base/must.h"
-#include "sched/api/job_names.h"
-#include "sched/api/job_rerun.h"
-#include "sched/api/jobs.h"
+#include "sched/shared/api/job_names.h"
+#include "sched/shared/api/job_rerun.h"
+#include "sched/shared/api/jobs.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "core/base/must.h"
-#include "sched/proto/resources.h"
+#include "sched/shared/proto/resources.h"
 #include "test/fuzz/accepted.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

@@ -1,7 +1,7 @@
 /* The messages by which a worker learns which results may go, and a request to release some. */
 #include "core/base/must.h"
-#include "sched/api/files.h"
-#include "sched/proto/results/result_checks.h"
+#include "sched/shared/api/files.h"
+#include "sched/shared/proto/results/result_checks.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

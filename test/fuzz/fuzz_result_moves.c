@@ -1,6 +1,6 @@
 /* The messages that move a worker's results. */
 #include "core/base/must.h"
-#include "sched/proto/results/result_moves.h"
+#include "sched/shared/proto/results/result_moves.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

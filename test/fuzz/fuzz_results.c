@@ -4,8 +4,8 @@
 #include "core/base/bytes_ops.h"
 #include "core/base/minmax.h"
 #include "core/base/must.h"
-#include "sched/proto/results/gaps_note.h"
-#include "sched/proto/results/result_merger.h"
+#include "sched/shared/proto/results/gaps_note.h"
+#include "sched/shared/proto/results/result_merger.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -6,8 +6,8 @@
 #include "core/base/must.h"
 #include "sched/director/model/audit.h"
 #include "sched/director/model/role_codec.h"
-#include "sched/job/records/grace_record.h"
-#include "sched/job/records/running_time_record.h"
+#include "sched/shared/job/records/grace_record.h"
+#include "sched/shared/job/records/running_time_record.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

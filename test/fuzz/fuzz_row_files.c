@@ -7,9 +7,9 @@
 #include "cli/job/sweep/results_table.h"
 #include "core/base/bytes_ops.h"
 #include "core/base/must.h"
-#include "sched/job/arrays/row_files.h"
-#include "sched/job/arrays/row_paths.h"
-#include "sched/proto/files/part_selection.h"
+#include "sched/shared/job/arrays/row_files.h"
+#include "sched/shared/job/arrays/row_paths.h"
+#include "sched/shared/proto/files/part_selection.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

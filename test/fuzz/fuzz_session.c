@@ -4,7 +4,7 @@
 
 #include "core/base/must.h"
 #include "net/session/channels.h"
-#include "sched/proto/exec/session_argv.h"
+#include "sched/shared/proto/exec/session_argv.h"
 #include "test/fuzz/round_trip.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

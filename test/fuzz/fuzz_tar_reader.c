@@ -8,7 +8,7 @@
 
 #include "core/base/minmax.h"
 #include "core/base/must.h"
-#include "sched/archive/tar_reader.h"
+#include "sched/files/archive/tar_reader.h"
 #include "test/fuzz/tar_checksums.h"
 
 #define INPUT_MAX  (64u << 10)

@@ -2,10 +2,10 @@
 #include <stdlib.h>
 
 #include "core/base/must.h"
-#include "sched/api/part_sources.h"
-#include "sched/api/results_reader.h"
-#include "sched/job/file/job_file.h"
-#include "sched/job/file/stored_upload.h"
+#include "sched/shared/api/part_sources.h"
+#include "sched/shared/api/results_reader.h"
+#include "sched/shared/job/file/job_file.h"
+#include "sched/shared/job/file/stored_upload.h"
 #include "test/fuzz/round_trip.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

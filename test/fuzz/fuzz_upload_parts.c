@@ -5,11 +5,11 @@
 #include <unistd.h>
 
 #include "core/base/must.h"
-#include "sched/api/files.h"
-#include "sched/archive/tree.h"
-#include "sched/archive/upload_index.h"
-#include "sched/proto/files/pack_head.h"
-#include "sched/report/report.h"
+#include "sched/files/archive/tree.h"
+#include "sched/files/archive/upload_index.h"
+#include "sched/shared/api/files.h"
+#include "sched/shared/proto/files/pack_head.h"
+#include "sched/worker/report/report.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -1,8 +1,8 @@
 /* Usage requests, stored usage and attempt histories: accepted input must survive a round trip. */
 #include "core/base/must.h"
-#include "sched/api/usage.h"
 #include "sched/director/model/usage_record.h"
-#include "sched/job/records/attempt_history.h"
+#include "sched/shared/api/usage.h"
+#include "sched/shared/job/records/attempt_history.h"
 #include "test/fuzz/accepted.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

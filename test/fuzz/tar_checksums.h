@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "sched/proto/files/tar_header.h"
+#include "sched/shared/proto/files/tar_header.h"
 
 #define TAR_CHECKSUM_OFFSET 148u
 #define TAR_CHECKSUM_SIZE   8u

@@ -28,7 +28,7 @@ def source_of(witan: Path) -> Path:
 
 def latest_level(source: Path = cluster.ROOT) -> int:
     """The state level that a cluster reaches when all its nodes are built from this source tree."""
-    header = (source / "sched/state/schema_version.h").read_text()
+    header = next((source / "sched").rglob("schema_version.h")).read_text()
     return int(re.findall(r"(?m)^#define SCHEMA_LATEST\s+(\d+)", header)[0])
 
 

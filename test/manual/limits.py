@@ -108,12 +108,12 @@ LIMITS = {
 
 # For each table of states: the source files that name them, with the pattern of a name.
 STATES = {
-    ("jobs.md", "Job states"): {"sched/job/job_state.c": r'\[JOB_(?!NONE)\w+\] = "(.*?)"'},
-    ("status.md", "Worker states"): {"sched/api/workers.c": r'\[WORKER_STATUS_\w+\] = "(.*?)"',
-                                     "sched/api/worker_columns.h": r'WORKER_TEXT_DRAINED +"(.*?)"'},
-    ("status.md", "Director states"): {"sched/api/role.c": r'\[ROLE_(?!CAUSE_)\w+\] = "(.*?)"'},
+    ("jobs.md", "Job states"): {"sched/shared/job/job_state.c": r'\[JOB_(?!NONE)\w+\] = "(.*?)"'},
+    ("status.md", "Worker states"): {"sched/shared/api/workers.c": r'\[WORKER_STATUS_\w+\] = "(.*?)"',
+                                     "sched/shared/api/worker_columns.h": r'WORKER_TEXT_DRAINED +"(.*?)"'},
+    ("status.md", "Director states"): {"sched/shared/api/role.c": r'\[ROLE_(?!CAUSE_)\w+\] = "(.*?)"'},
     # The health conditions, which have a level, are in status.md.
-    ("problems.md", "Kinds"): {"sched/api/problem_kinds.h": r'X\(PROBLEM_\w+, "(.*?)"(?![^\t]*(?:\t  [^\t]*)*\.level)'},
+    ("problems.md", "Kinds"): {"sched/shared/api/problem_kinds.h": r'X\(PROBLEM_\w+, "(.*?)"(?![^\t]*(?:\t  [^\t]*)*\.level)'},
 }
 
 

@@ -2,7 +2,7 @@
 #include <string.h>
 
 #include "core/base/must.h"
-#include "sched/job/spec/dependency.h"
+#include "sched/shared/job/spec/dependency.h"
 #include "test/sim/sim.h"
 
 static bool still_waits(const struct job *is, const struct job_dependency *after)

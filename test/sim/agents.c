@@ -10,7 +10,7 @@
 #include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "net/node/internal.h"
-#include "sched/job/records/result_copy.h"
+#include "sched/shared/job/records/result_copy.h"
 #include "sched/store/embedded/internal.h"
 #include "test/sim/always.h"
 #include "test/sim/file_clients.h"

@@ -6,7 +6,7 @@
 
 #include "core/base/limits.h"
 #include "core/base/must.h"
-#include "sched/job/spec/always_spec.h"
+#include "sched/shared/job/spec/always_spec.h"
 #include "test/sim/owners.h"
 
 #define INVARIANT  "19: a name has one holder, and its fence rises"

@@ -6,7 +6,7 @@
 #include "core/base/must.h"
 #include "core/proto/node_rpc.h"
 #include "core/proto/rpc.h"
-#include "sched/state/schema_version.h"
+#include "sched/shared/state/schema_version.h"
 #include "test/sim/always.h"
 
 #define SECOND_US UINT64_C(1000000)

@@ -7,10 +7,10 @@
 #include "core/base/must.h"
 #include "core/base/text.h"
 #include "core/proto/rpc.h"
-#include "sched/api/calendar.h"
-#include "sched/api/services.h"
-#include "sched/calendar/calendar.h"
-#include "sched/job/file/service.h"
+#include "sched/shared/api/calendar.h"
+#include "sched/shared/api/services.h"
+#include "sched/shared/calendar/calendar.h"
+#include "sched/shared/job/file/service.h"
 #include "test/sim/sim.h"
 
 #define SECOND_US  UINT64_C(1000000)

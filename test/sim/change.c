@@ -8,9 +8,9 @@
 
 #include "core/base/must.h"
 #include "net/node/internal.h"
-#include "sched/job/parallel_steps.h"
-#include "sched/job/records/codec.h"
-#include "sched/job/records/state_key.h"
+#include "sched/shared/job/parallel_steps.h"
+#include "sched/shared/job/records/codec.h"
+#include "sched/shared/job/records/state_key.h"
 #include "sched/store/embedded/internal.h"
 #include "test/sim/mix.h"
 #include "test/sim/sim.h"

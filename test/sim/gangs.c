@@ -4,7 +4,7 @@
 
 #include <sys/param.h>
 
-#include "sched/job/parallel_steps.h"
+#include "sched/shared/job/parallel_steps.h"
 
 #define INVARIANT "11: a multi-node job has all its tasks or none"
 

@@ -8,9 +8,9 @@
 
 #include "core/base/must.h"
 #include "core/proto/release.h"
-#include "sched/job/launch.h"
-#include "sched/keeper/keeper.h"
-#include "sched/proto/messages/keeper_protocol.h"
+#include "sched/shared/job/launch.h"
+#include "sched/shared/proto/messages/keeper_protocol.h"
+#include "sched/worker/keeper/keeper.h"
 #include "sched/worker/spool.h"
 #include "test/sim/always.h"
 #include "test/sim/checkpoints.h"

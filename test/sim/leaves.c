@@ -16,8 +16,8 @@
 
 #include "core/base/must.h"
 #include "net/node/file_transfer.h"
-#include "sched/proto/exec/spool_path.h"
-#include "sched/state/schema_version.h"
+#include "sched/shared/proto/exec/spool_path.h"
+#include "sched/shared/state/schema_version.h"
 #include "test/sim/database.h"
 #include "test/sim/file_checks.h"
 #include "test/sim/output_model.h"

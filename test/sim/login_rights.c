@@ -6,12 +6,12 @@
 
 #include "core/base/must.h"
 #include "net/node/internal.h"
-#include "sched/api/access.h"
-#include "sched/api/accounts.h"
-#include "sched/api/jobs.h"
-#include "sched/api/keys.h"
 #include "sched/director/control/context.h"
-#include "sched/proto/messages/output_protocol.h"
+#include "sched/shared/api/access.h"
+#include "sched/shared/api/accounts.h"
+#include "sched/shared/api/jobs.h"
+#include "sched/shared/api/keys.h"
+#include "sched/shared/proto/messages/output_protocol.h"
 
 #define USERS "alice:1000,bob"
 static_assert(TRIAL_OWNER_UID == 1000, "USERS names it");

@@ -31,7 +31,7 @@
 #include <time.h>
 
 #include "core/base/must.h"
-#include "sched/keeper/keeper.h"
+#include "sched/worker/keeper/keeper.h"
 #include "test/sim/agents.h"
 #include "test/sim/always.h"
 #include "test/sim/always_stops.h"

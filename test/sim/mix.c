@@ -7,7 +7,7 @@
 
 #include "core/base/must.h"
 #include "net/node/internal.h"
-#include "sched/job/records/state_key.h"
+#include "sched/shared/job/records/state_key.h"
 #include "test/sim/database.h"
 #include "test/sim/file_checks.h"
 #include "test/sim/file_clients.h"

@@ -7,7 +7,7 @@
 
 #include "core/base/must.h"
 #include "net/node/internal.h"
-#include "sched/state/schema_version.h"
+#include "sched/shared/state/schema_version.h"
 #include "test/sim/database.h"
 #include "test/sim/output_model.h"
 #include "test/sim/printing.h"

@@ -1,4 +1,4 @@
-/* Users who run `witan logs`. Each drives the production reader (sched/api/job_output.h) through a node's
+/* Users who run `witan logs`. Each drives the production reader (sched/shared/api/job_output.h) through a node's
  * local socket, and compares what it delivers with what was printed (printing.h):
  *
  *  1. Every delivered byte is the one that was printed at that position.
@@ -10,7 +10,7 @@
 #pragma once
 
 #include "net/transport/frame.h"
-#include "sched/api/job_output.h"
+#include "sched/shared/api/job_output.h"
 #include "test/sim/sim.h"
 
 #define CLIENT_ATTEMPTS_MAX 16u

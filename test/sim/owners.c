@@ -6,10 +6,10 @@
 
 #include "core/base/grow.h"
 #include "core/base/must.h"
-#include "sched/api/limits.h"
-#include "sched/job/parallel_steps.h"
-#include "sched/job/records/codec.h"
-#include "sched/job/records/state_key.h"
+#include "sched/shared/api/limits.h"
+#include "sched/shared/job/parallel_steps.h"
+#include "sched/shared/job/records/codec.h"
+#include "sched/shared/job/records/state_key.h"
 #include "test/sim/mix.h"
 #include "test/sim/reservations.h"
 

@@ -3,7 +3,7 @@
  * director. */
 #pragma once
 
-#include "sched/auth/owner_limits.h"
+#include "sched/shared/auth/owner_limits.h"
 #include "test/sim/sim.h"
 
 #define OWNERS_MAX      64u

@@ -5,8 +5,8 @@
  * what is dropped, and when the process waits. */
 #pragma once
 
-#include "sched/keeper/output_limit.h"
-#include "sched/proto/exec/spool_path.h"
+#include "sched/shared/proto/exec/spool_path.h"
+#include "sched/worker/keeper/output_limit.h"
 #include "test/sim/sim.h"
 
 struct printer {

@@ -8,7 +8,7 @@
 
 #include "core/base/must.h"
 #include "net/node/internal.h"
-#include "sched/job/records/state_key.h"
+#include "sched/shared/job/records/state_key.h"
 #include "sched/store/embedded/internal.h"
 #include "test/sim/sim.h"
 

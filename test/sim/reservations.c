@@ -6,7 +6,7 @@
 
 #include "core/base/grow.h"
 #include "core/base/must.h"
-#include "sched/job/parallel_steps.h"
+#include "sched/shared/job/parallel_steps.h"
 
 #define GIB           (UINT64_C(1) << 30)
 #define INVARIANT     "8: no worker is over-reserved"

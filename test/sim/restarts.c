@@ -3,7 +3,7 @@
 
 #include "net/node/internal.h"
 #include "sched/director/control/context.h"
-#include "sched/job/gang.h"
+#include "sched/shared/job/gang.h"
 #include "sched/worker/worker.h"
 
 #define INVARIANT    "17: the restart of an agent changes no job's outcome"

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "core/base/rng.h"
-#include "sched/proto/results/results_footer.h"
+#include "sched/shared/proto/results/results_footer.h"
 
 /* A RESULTS_FILE or CHECKPOINT_FILE with random entries, up to three blocks long. One in four has no
  * footer, like those of older workers. Valid until the next call. */

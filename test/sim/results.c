@@ -8,12 +8,12 @@
 #include <sodium.h>
 
 #include "core/base/must.h"
-#include "sched/api/column_reader.h"
-#include "sched/api/inputs.h"
-#include "sched/api/job_columns.h"
-#include "sched/api/jobs.h"
-#include "sched/api/results_reader.h"
-#include "sched/proto/exec/spool_path.h"
+#include "sched/shared/api/column_reader.h"
+#include "sched/shared/api/inputs.h"
+#include "sched/shared/api/job_columns.h"
+#include "sched/shared/api/jobs.h"
+#include "sched/shared/api/results_reader.h"
+#include "sched/shared/proto/exec/spool_path.h"
 #include "test/sim/database.h"
 #include "test/sim/result_files.h"
 #include "test/sim/uploads.h"

@@ -4,10 +4,10 @@
 
 #include "core/base/minmax.h"
 #include "net/node/internal.h"
-#include "sched/api/problem.h"
 #include "sched/director/director.h"
-#include "sched/job/arrays/array.h"
-#include "sched/proto/exec/spool_path.h"
+#include "sched/shared/api/problem.h"
+#include "sched/shared/job/arrays/array.h"
+#include "sched/shared/proto/exec/spool_path.h"
 #include "test/sim/retention_interim.h"
 
 uint64_t events_seen[SEEN_COUNT];

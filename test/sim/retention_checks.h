@@ -1,7 +1,7 @@
 /* The jobs of one seed of --retention as their users see them, and their comparison with the model. */
 #pragma once
 
-#include "sched/proto/results/results_footer.h"
+#include "sched/shared/proto/results/results_footer.h"
 #include "test/sim/retention_client.h"
 #include "test/sim/retention_model.h"
 

@@ -6,8 +6,8 @@
 #include <inttypes.h>
 
 #include "core/base/must.h"
-#include "sched/job/records/attempt_history.h"
-#include "sched/proto/exec/spool_path.h"
+#include "sched/shared/job/records/attempt_history.h"
+#include "sched/shared/proto/exec/spool_path.h"
 #include "test/sim/file_checks.h"
 #include "test/sim/result_files.h"
 

@@ -6,10 +6,10 @@
 
 #include "core/base/crc.h"
 #include "core/base/must.h"
-#include "sched/job/end_cause.h"
-#include "sched/job/records/codec.h"
-#include "sched/job/records/state_key.h"
-#include "sched/proto/messages/keeper_protocol.h"
+#include "sched/shared/job/end_cause.h"
+#include "sched/shared/job/records/codec.h"
+#include "sched/shared/job/records/state_key.h"
+#include "sched/shared/proto/messages/keeper_protocol.h"
 #include "sched/worker/spool.h"
 #include "test/sim/sim.h"
 

@@ -12,12 +12,12 @@
 #include "core/base/bytes_ops.h"
 #include "core/base/must.h"
 #include "core/base/rng.h"
-#include "sched/job/records/codec.h"
-#include "sched/job/records/state_key.h"
-#include "sched/proto/files/pack_head.h"
-#include "sched/proto/files/part_selection.h"
-#include "sched/transfer/limits.h"
-#include "sched/transfer/transfer.h"
+#include "sched/files/transfer/limits.h"
+#include "sched/files/transfer/transfer.h"
+#include "sched/shared/job/records/codec.h"
+#include "sched/shared/job/records/state_key.h"
+#include "sched/shared/proto/files/pack_head.h"
+#include "sched/shared/proto/files/part_selection.h"
 #include "test/sim/limited_links.h"
 
 #define PACK_COUNT     48u

@@ -1,7 +1,7 @@
 /* Keepers that stop jobs for a shortage, and what that may cost a job. */
 #pragma once
 
-#include "sched/job/job.h"
+#include "sched/shared/job/job.h"
 #include "test/sim/sim.h"
 
 /* Whether a keeper that has just started one of so many jobs stops one. */

@@ -40,7 +40,7 @@
 #include "core/machine/outbox.h"
 #include "core/proto/credentials.h"
 #include "net/node/node.h"
-#include "sched/job/job.h"
+#include "sched/shared/job/job.h"
 
 #define HOSTS_MAX    10100u
 #define REIGNS       4096u

@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "sched/proto/exec/spool_path.h"
+#include "sched/shared/proto/exec/spool_path.h"
 #include "test/sim/retention_client.h"
 
 #define KEPT_FILE UNPACKED_DIRECTORY "/f"

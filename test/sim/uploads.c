@@ -12,11 +12,11 @@
 #include "core/base/must.h"
 #include "net/node/internal.h"
 #include "net/transport/link_internal.h"
-#include "sched/api/files.h"
-#include "sched/api/jobs.h"
-#include "sched/proto/files/blob_hash.h"
-#include "sched/proto/files/blob_parts.h"
-#include "sched/proto/files/unsynced_marker.h"
+#include "sched/shared/api/files.h"
+#include "sched/shared/api/jobs.h"
+#include "sched/shared/proto/files/blob_hash.h"
+#include "sched/shared/proto/files/blob_parts.h"
+#include "sched/shared/proto/files/unsynced_marker.h"
 #include "test/sim/database.h"
 
 #define SECOND_US   UINT64_C(1000000)

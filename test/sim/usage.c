@@ -6,11 +6,11 @@
 
 #include "core/base/must.h"
 #include "sched/director/model/usage_record.h"
-#include "sched/job/parallel_steps.h"
-#include "sched/job/records/attempt_history.h"
-#include "sched/job/records/codec.h"
-#include "sched/job/records/state_key.h"
-#include "sched/state/batch.h"
+#include "sched/shared/job/parallel_steps.h"
+#include "sched/shared/job/records/attempt_history.h"
+#include "sched/shared/job/records/codec.h"
+#include "sched/shared/job/records/state_key.h"
+#include "sched/shared/state/batch.h"
 #include "test/sim/reservations.h"
 
 #define INVARIANT "10: usage is the sum over attempts"

@@ -3,7 +3,7 @@
  * processes used. It shares only the record decoders with the director. */
 #pragma once
 
-#include "sched/state/kv.h"
+#include "sched/shared/state/kv.h"
 #include "test/sim/sim.h"
 
 /* What the process of an attempt uses. */

@@ -13,8 +13,8 @@ CHANGELOG = "debian/changelog"
 NOT_SOURCES = CHANGELOG, "debian/NEWS", "debian/files"
 FIRST_RELEASE = "0.1.0"  # the changelog begins after it
 PREVIOUS = "test/lab/previous"
-OLD_DATA = "sched/old_data/"
-SCHEMA = "sched/state/schema_version.h"
+OLD_DATA = "sched/shared/old_data/"
+SCHEMA = "sched/shared/state/schema_version.h"
 NOT_FEATURES = "SCHEMA_INITIAL", "SCHEMA_OLDEST", "SCHEMA_LATEST"
 
 MARKER = re.compile(r"\bUPGRADE_FROM\(([^)]*)\)")
@@ -31,7 +31,7 @@ UNIT = r" ?(?:%|(?:[mu]?s|seconds?|cores?|[KMG]i?B)\b)"
 # Where a level is required of a request, of a job attribute, and by a handler.
 GATES = {
     "core/proto/rpc_methods.h": r"\.level = (\w+)",
-    "sched/job/spec/attribute_table.c": r"(?:\.since = |\bEXTENSION\(\d+,\s*)(\w+)",
+    "sched/shared/job/spec/attribute_table.c": r"(?:\.since = |\bEXTENSION\(\d+,\s*)(\w+)",
     "sched/director/": r"\bschema_upgrade_reached\([^(),]*,\s*(\w+)\)",
 }
 

@@ -8,7 +8,7 @@ from pathlib import Path
 FOLDERS = "core", "gossip", "discovery", "sched", "net", "cli"
 CONTEXT = "sched/director/control/context.h"
 MODULE_TABLE = "sched/director/modules.c"
-STATE_KEYS = "sched/job/records/state_key"
+STATE_KEYS = "sched/shared/job/records/state_key"
 
 STRING = r'"(?:\\.|[^"\\\n])*"'
 ARGUMENTS = rf'(?:{STRING}|[^();"]|\((?:{STRING}|[^();"]|\((?:{STRING}|[^();"])*\))*\))*'
@@ -19,7 +19,7 @@ MESSAGE = re.compile(r"\b(?:\w+_)?(?:reason|error|detail|why|refusal|message|err
 FIXED_TEXT = re.compile(r'"|\b[A-Z][A-Z_]+\b|_(?:name|text)\(')
 
 # These files read the messages of earlier releases, or of other programs.
-READERS_OF_MESSAGES = ("sched/old_data/job_reasons.c", "sched/proto/released_texts.c", "sched/image/pull_error.c",
+READERS_OF_MESSAGES = ("sched/shared/old_data/job_reasons.c", "sched/shared/proto/released_texts.c", "sched/worker/image/pull_error.c",
                        "discovery/azure_identity.c", "net/fetch/http.c")
 # These comparisons affect only the wording of another message.
 WORDING = {

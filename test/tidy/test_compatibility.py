@@ -7,9 +7,9 @@ import unittest
 from pathlib import Path
 
 CHECK = Path(__file__).resolve().with_name("compatibility.py")
-SCHEMA = "sched/state/schema_version.h"
+SCHEMA = "sched/shared/state/schema_version.h"
 REQUESTS = "core/proto/rpc_methods.h"
-ATTRIBUTES = "sched/job/spec/attribute_table.c"
+ATTRIBUTES = "sched/shared/job/spec/attribute_table.c"
 HANDLER = "sched/director/rpc/a.c"
 LEVELS = "#define SCHEMA_INITIAL 1u\n#define SCHEMA_OLDEST 9u\n#define SCHEMA_LATEST 9u\n"
 TREE = {
@@ -51,8 +51,8 @@ class Markers(unittest.TestCase):
 
     def test_marker_of_another_release_fails_even_among_the_readers_of_old_data(self):
         for release in "0.5.0", "0.7.0", "0.6", "":
-            self.assertEqual(faults({"sched/old_data/a.c": f"\n/* UPGRADE_FROM({release}): a */\n"}),
-                             ["sched/old_data/a.c:2"], release)
+            self.assertEqual(faults({"sched/shared/old_data/a.c": f"\n/* UPGRADE_FROM({release}): a */\n"}),
+                             ["sched/shared/old_data/a.c:2"], release)
 
     def test_releases_are_ordered_by_number(self):
         self.assertEqual(faults({"Makefile": "VERSION := 0.11.0\n",
@@ -88,7 +88,7 @@ class Mentions(unittest.TestCase):
         self.assertEqual(faults({"cli/a.c": "\n".join(lines)}), [])
 
     def test_readers_of_old_data_may_name_any_release(self):
-        self.assertEqual(faults({"sched/old_data/a.h": "/* 0.4.0 wrote these. */\n"}), [])
+        self.assertEqual(faults({"sched/shared/old_data/a.h": "/* 0.4.0 wrote these. */\n"}), [])
 
     def test_marker_covers_only_its_comment_and_one_line_of_code(self):
         for path, source in MARKED.items():

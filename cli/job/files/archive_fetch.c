@@ -4,8 +4,8 @@
 #include "cli/base/clock.h"
 #include "cli/client/arguments.h"
 #include "core/base/minmax.h"
-#include "sched/api/results_reader.h"
-#include "sched/os/block_compression.h"
+#include "sched/shared/api/results_reader.h"
+#include "sched/worker/os/block_compression.h"
 
 #define READ_TIMEOUT_MS 60000
 #define SINGLE_SLOT     ARCHIVE_WINDOW

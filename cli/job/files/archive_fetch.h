@@ -3,7 +3,7 @@
 
 #include "cli/client/prefetch.h"
 #include "core/base/id_map.h"
-#include "sched/job/records/result_sources.h"
+#include "sched/shared/job/records/result_sources.h"
 
 #define ARCHIVE_WINDOW 8u
 

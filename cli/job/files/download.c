@@ -20,7 +20,7 @@
 #include "core/base/must.h"
 #include "core/base/text.h"
 #include "core/os/clock.h"
-#include "sched/api/results_reader.h"
+#include "sched/shared/api/results_reader.h"
 
 #define PAGE_TIMEOUT_MS    60000
 #define CONFIRM_TIMEOUT_MS 10000

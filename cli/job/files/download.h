@@ -3,7 +3,7 @@
 
 #include "cli/job/files/download_stage.h"
 #include "cli/job/sweep/series_unpacker.h"
-#include "sched/api/files.h"
+#include "sched/shared/api/files.h"
 
 /* Creates `directory` if necessary. Copies what it can, prints what it cannot, and returns the exit
  * code. It takes what it can from the array's stage, and removes that after a complete copy. */

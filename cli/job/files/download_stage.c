@@ -18,7 +18,7 @@
 #include "core/base/text.h"
 #include "core/os/directory.h"
 #include "core/os/fd.h"
-#include "sched/api/results_reader.h"
+#include "sched/shared/api/results_reader.h"
 
 #define NAME_PREFIX    ".witan-download-"
 #define INDEX_FILE     "index"

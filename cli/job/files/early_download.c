@@ -10,7 +10,7 @@
 #include "core/base/backoff.h"
 #include "core/base/grow.h"
 #include "core/base/minmax.h"
-#include "sched/api/results_reader.h"
+#include "sched/shared/api/results_reader.h"
 
 #define REQUEST_TIMEOUT_MS 10000
 /* An array that ends sooner needs no stage. */

@@ -11,9 +11,9 @@
 #include "cli/job/submit/standard_input.h"
 #include "core/base/bytes_ops.h"
 #include "core/os/fd.h"
-#include "sched/job/arrays/row_files.h"
-#include "sched/job/file/job_file.h"
-#include "sched/job/file/stored_upload.h"
+#include "sched/shared/job/arrays/row_files.h"
+#include "sched/shared/job/file/job_file.h"
+#include "sched/shared/job/file/stored_upload.h"
 
 static void read_listed(const struct job_file_uploads *listed, struct upload_origin *out)
 {

@@ -5,7 +5,7 @@
 #include "cli/base/options.h"
 #include "cli/client/local.h"
 #include "cli/job/files/row_uploads.h"
-#include "sched/job/spec/spec.h"
+#include "sched/shared/job/spec/spec.h"
 
 #define UPLOAD_OPTION                                                                              \
 	{                                                                                          \

@@ -12,7 +12,7 @@
 #include "core/base/must.h"
 #include "core/os/fd.h"
 #include "core/os/process.h"
-#include "sched/api/files.h"
+#include "sched/shared/api/files.h"
 
 /* Returns an errno value. */
 static int spawn(struct files_child *child, const char **argv, int child_fd)

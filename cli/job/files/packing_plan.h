@@ -2,7 +2,7 @@
 #pragma once
 
 #include "cli/client/local.h"
-#include "sched/api/files.h"
+#include "sched/shared/api/files.h"
 
 /* `step` may be empty. Returns the exit code, with the client's `error` set on failure. */
 MUST_USE int packing_plan_request(struct client *c, const char *job, const char *step,

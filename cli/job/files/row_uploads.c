@@ -13,11 +13,11 @@
 #include "core/base/string_order.h"
 #include "core/base/text.h"
 #include "core/os/fd.h"
-#include "sched/job/arrays/row.h"
-#include "sched/job/arrays/row_files.h"
-#include "sched/job/arrays/row_paths.h"
-#include "sched/job/spec/submit_request.h"
-#include "sched/proto/files/prepare_protocol.h"
+#include "sched/shared/job/arrays/row.h"
+#include "sched/shared/job/arrays/row_files.h"
+#include "sched/shared/job/arrays/row_paths.h"
+#include "sched/shared/job/spec/submit_request.h"
+#include "sched/shared/proto/files/prepare_protocol.h"
 
 #define END_OF_PATH bytes_of("", 1)
 

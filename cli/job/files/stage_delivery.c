@@ -4,7 +4,7 @@
 #include "cli/base/fail.h"
 #include "cli/job/job_detail.h"
 #include "core/base/minmax.h"
-#include "sched/api/results_reader.h"
+#include "sched/shared/api/results_reader.h"
 
 /* --- One archive --- */
 

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "cli/job/files/download_stage.h"
-#include "sched/api/files.h"
+#include "sched/shared/api/files.h"
 
 struct stage_delivery {
 	struct download_stage *stage; /* closed if there is none */

@@ -2,7 +2,7 @@
  * which a later one replaces an earlier one for the same step. */
 #pragma once
 
-#include "sched/job/records/result_sources.h"
+#include "sched/shared/job/records/result_sources.h"
 
 #define STAGED_ARCHIVES_MAX 4000000u
 #define STAGED_RECORD_MAX   128u

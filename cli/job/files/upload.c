@@ -20,7 +20,7 @@
 #include "core/base/bytes_ops.h"
 #include "core/base/must.h"
 #include "core/base/text.h"
-#include "sched/api/files.h"
+#include "sched/shared/api/files.h"
 
 #define CONFIRM_TIMEOUT_MS 15000
 /* Outlasts a failover, and the grace period of the uploads that fill a quota. */

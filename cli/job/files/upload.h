@@ -5,7 +5,7 @@
 
 #include "cli/client/local.h"
 #include "cli/job/files/upload_origin.h"
-#include "sched/proto/files/job_files.h"
+#include "sched/shared/proto/files/job_files.h"
 
 /* The director's files_max, or BLOB_SIZE_MAX if it does not tell. Prints nothing. */
 uint64_t upload_size_max(struct client *c);
@@ -16,7 +16,7 @@ int upload_refuse_input(uint64_t limit);
 int upload_paths(struct client *c, const char *directory, struct bytes paths, bool rereads,
 		 struct blob_id *out);
 /* The same for a submission, which results_input_check() has passed before it changed its own results.
- * `rows` is empty unless they have files of their own (sched/proto/files/prepare_protocol.h). */
+ * `rows` is empty unless they have files of their own (sched/shared/proto/files/prepare_protocol.h). */
 int upload_for_submission(struct client *c, const struct upload_origin *shared, struct bytes rows,
 			  bool rereads, struct blob_id *out, struct buffer *selections);
 /* Upload the copy of standard input in `fd`. `id` has the size and hash of the original, and becomes

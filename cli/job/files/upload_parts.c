@@ -9,9 +9,9 @@
 #include "core/base/bytes_ops.h"
 #include "core/base/must.h"
 #include "core/os/fd.h"
-#include "sched/api/files.h"
-#include "sched/proto/files/blob_parts.h"
-#include "sched/proto/files/pack_head.h"
+#include "sched/shared/api/files.h"
+#include "sched/shared/proto/files/blob_parts.h"
+#include "sched/shared/proto/files/pack_head.h"
 
 struct server {
 	const struct parts_exchange *x;

@@ -1,10 +1,10 @@
-/* The CLI's end of the socket to `witan-files prepare` (sched/proto/files/prepare_protocol.h). Functions
+/* The CLI's end of the socket to `witan-files prepare` (sched/shared/proto/files/prepare_protocol.h). Functions
  * return the exit code. They leave their message in the client's `error`, which is empty if it has
  * been printed. */
 #pragma once
 
 #include "cli/job/files/upload_stream.h"
-#include "sched/proto/files/prepare_protocol.h"
+#include "sched/shared/proto/files/prepare_protocol.h"
 
 struct parts_exchange {
 	struct upload_stream *stream;

@@ -6,7 +6,7 @@
 #include "cli/client/arguments.h"
 #include "core/base/minmax.h"
 #include "core/base/must.h"
-#include "sched/proto/files/blob_parts.h"
+#include "sched/shared/proto/files/blob_parts.h"
 
 #define CALL_TIMEOUT_MS    15000
 #define WRITE_TIMEOUT_MS   120000 /* the final write waits for the barrier */

@@ -5,7 +5,7 @@
 
 #include "cli/client/local.h"
 #include "cli/job/files/transfer_meter.h"
-#include "sched/api/files.h"
+#include "sched/shared/api/files.h"
 
 struct upload_stream {
 	struct client *c;

@@ -20,7 +20,7 @@
 #include "cli/job/follow/started_elements.h"
 #include "cli/job/follow/unprinted_output.h"
 #include "core/base/limits.h"
-#include "sched/api/files.h"
+#include "sched/shared/api/files.h"
 
 #define RELEASE_TIMEOUT_MS 1000
 /* Beyond this, the element that is followed live waits for the reader. It might never stop printing. */

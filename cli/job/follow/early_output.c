@@ -16,7 +16,7 @@
 #include "core/base/grow.h"
 #include "core/base/minmax.h"
 #include "core/base/must.h"
-#include "sched/api/job_steps.h"
+#include "sched/shared/api/job_steps.h"
 
 /* An attempt is held from its first visit on, which has to precede OUTPUT_FIRST_READER_US. */
 #define VISIT_PAUSE_MIN_MS 4000

@@ -1,7 +1,7 @@
 /* Keeps the output of an array's running elements whole until the command comes to read it.
  *
  * A worker cuts large output that no reader holds, and makes its job wait for one that does
- * (sched/proto/exec/output_hold.h). So this holds every attempt that runs for more than a few seconds, and
+ * (sched/shared/proto/exec/output_hold.h). So this holds every attempt that runs for more than a few seconds, and
  * copies large output to a temporary file. follow_job() begins such an attempt with that copy.
  *
  * While the command is stopped, or busy with a long round, a stand-in in its child process (open_holds.h) holds

@@ -10,8 +10,8 @@
 #include "core/base/backoff.h"
 #include "core/base/grow.h"
 #include "core/base/minmax.h"
-#include "sched/api/files.h"
-#include "sched/api/jobs.h"
+#include "sched/shared/api/files.h"
+#include "sched/shared/api/jobs.h"
 
 #define REQUEST_TIMEOUT_MS 10000
 #define LEAVE_TIMEOUT_MS   1000

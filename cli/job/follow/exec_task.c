@@ -13,7 +13,7 @@
 #include "cli/job/submit/idempotency_key.h"
 #include "core/base/bytes_ops.h"
 #include "core/base/must.h"
-#include "sched/job/spec/certified_label.h"
+#include "sched/shared/job/spec/certified_label.h"
 
 #define LONG_POLL_MS 20000u
 #define RETRY_MS     100

@@ -4,8 +4,8 @@
 
 #include "cli/client/local.h"
 #include "cli/job/follow/exec_output.h"
-#include "sched/api/jobs.h"
-#include "sched/proto/messages/output_protocol.h"
+#include "sched/shared/api/jobs.h"
+#include "sched/shared/proto/messages/output_protocol.h"
 
 struct exec_task {
 	struct exec_result *result; /* borrowed */

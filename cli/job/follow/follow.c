@@ -1,4 +1,4 @@
-/* Follows a job: tracks its status, and drives a reader of its output (sched/api/job_output.h). */
+/* Follows a job: tracks its status, and drives a reader of its output (sched/shared/api/job_output.h). */
 #include "cli/job/follow/follow.h"
 
 #include <stdio.h>
@@ -20,7 +20,7 @@
 #include "core/base/bytes_ops.h"
 #include "core/base/minmax.h"
 #include "core/base/must.h"
-#include "sched/api/job_output.h"
+#include "sched/shared/api/job_output.h"
 
 #define RESPONSE_TIMEOUT_MS 60000
 #define RELEASE_TIMEOUT_MS  500

@@ -1,15 +1,15 @@
 /* Streams a job's output to stdout and stderr and waits for its result.
  *
  * Status is long-polled from the director (RPC_JOB_WAIT) and output from the worker (RPC_OUTPUT,
- * see sched/api/job_output.h). Following continues across a change of director. */
+ * see sched/shared/api/job_output.h). Following continues across a change of director. */
 #pragma once
 
 #include <signal.h>
 #include <stdio.h>
 
 #include "cli/client/local.h"
-#include "sched/api/jobs.h"
-#include "sched/api/output_attempts.h"
+#include "sched/shared/api/jobs.h"
+#include "sched/shared/api/output_attempts.h"
 
 /* How long a node may hold a request for a status or for output. */
 #define FOLLOW_POLL_MS 20000u

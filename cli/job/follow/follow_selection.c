@@ -5,7 +5,7 @@
 #include <stdlib.h>
 
 #include "core/base/minmax.h"
-#include "sched/proto/exec/output_hold.h"
+#include "sched/shared/proto/exec/output_hold.h"
 
 #define BYTES_PER_LINE_ESTIMATE 128u
 

@@ -10,8 +10,8 @@
 #include "cli/job/job_detail.h"
 #include "cli/job/sweep/sweep_counts.h"
 #include "core/base/must.h"
-#include "sched/api/column_reader.h"
-#include "sched/api/job_columns.h"
+#include "sched/shared/api/column_reader.h"
+#include "sched/shared/api/job_columns.h"
 
 #define REDRAW_MS         100
 #define ROUND_MS          500

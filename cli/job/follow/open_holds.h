@@ -1,4 +1,4 @@
-/* Ends a command's holds on output (sched/proto/exec/output_hold.h) when its process ends, for any reason.
+/* Ends a command's holds on output (sched/shared/proto/exec/output_hold.h) when its process ends, for any reason.
  *
  * A worker cannot tell a reader that has gone from one that is slow, stopped or cut off. So the first
  * request with a hold starts a child process, which sleeps until the command has ended, and then ends the
@@ -9,7 +9,7 @@
 #pragma once
 
 #include "cli/client/local.h"
-#include "sched/proto/messages/output_protocol.h"
+#include "sched/shared/proto/messages/output_protocol.h"
 
 /* Call for each request for output. All of a process's clients must lead to the same cluster. */
 void open_holds_note_request(const struct client *c, struct id node,

@@ -1,7 +1,7 @@
 /* A temporary copy of the beginning of one attempt's output, with the order of its streams and its gaps. */
 #pragma once
 
-#include "sched/api/output_merge.h"
+#include "sched/shared/api/output_merge.h"
 
 struct output_copy {
 	int fd; /* -1 until it is needed */

@@ -2,12 +2,12 @@
  * the same reader, and discards what that delivers.
  *
  * Of a job with steps, it asks for all short steps that have ended at once. A read moves the reader's hold
- * (sched/proto/exec/output_hold.h) past the earlier steps, so only the first to each worker has one. */
+ * (sched/shared/proto/exec/output_hold.h) past the earlier steps, so only the first to each worker has one. */
 #pragma once
 
 #include "cli/client/prefetch.h"
 #include "cli/job/follow/follow.h"
-#include "sched/api/job_output.h"
+#include "sched/shared/api/job_output.h"
 
 #define OUTPUT_PREFETCH_WORKERS_MAX 32u
 

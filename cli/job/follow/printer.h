@@ -7,7 +7,7 @@
 #include <stdio.h>
 
 #include "core/base/bytes.h"
-#include "sched/proto/exec/output_index.h"
+#include "sched/shared/proto/exec/output_index.h"
 
 /* When the --tail buffer is full, its contents are dropped. */
 #define PRINTER_BUFFER_MAX (256u << 20)

@@ -2,7 +2,7 @@
  * A job that ends within a second produces none. */
 #pragma once
 
-#include "sched/api/jobs.h"
+#include "sched/shared/api/jobs.h"
 
 #define PROGRESS_DELAY_MS       1000  /* shorter waits and jobs are not reported */
 #define PROGRESS_BRIEF_DELAY_MS 10000 /* the same in brief mode */

@@ -7,9 +7,9 @@
 #include "cli/client/pages.h"
 #include "core/base/grow.h"
 #include "core/base/u32_order.h"
-#include "sched/api/column_reader.h"
-#include "sched/api/job_columns.h"
-#include "sched/api/jobs.h"
+#include "sched/shared/api/column_reader.h"
+#include "sched/shared/api/job_columns.h"
+#include "sched/shared/api/jobs.h"
 
 static void add_page(const struct table *page, uint32_t first, struct started_elements *out)
 {

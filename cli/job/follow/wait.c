@@ -11,7 +11,7 @@
 #include "cli/job/follow/live_progress.h"
 #include "cli/job/sweep/failed_elements.h"
 #include "core/base/must.h"
-#include "sched/api/jobs.h"
+#include "sched/shared/api/jobs.h"
 
 #define LONG_POLL_MS    20000u
 #define ELEMENT_POLL_MS 250u

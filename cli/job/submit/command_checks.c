@@ -9,7 +9,7 @@
 #include "cli/base/fail.h"
 #include "cli/base/files.h"
 #include "core/base/bytes_ops.h"
-#include "sched/job/spec/command_mistakes.h"
+#include "sched/shared/job/spec/command_mistakes.h"
 
 #define USE_SHELL "no shell is involved, so write `-- sh -c 'COMMAND'`"
 #define NOT_UPLOADED                                                                               \

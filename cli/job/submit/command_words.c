@@ -12,10 +12,10 @@
 #include "core/base/bytes_ops.h"
 #include "core/base/must.h"
 #include "core/base/text.h"
-#include "sched/job/spec/spec.h"
-#include "sched/job/spec/variables.h"
-#include "sched/os/interpreter.h"
-#include "sched/proto/exec/exec_strings.h"
+#include "sched/shared/job/spec/spec.h"
+#include "sched/shared/job/spec/variables.h"
+#include "sched/shared/proto/exec/exec_strings.h"
+#include "sched/worker/os/interpreter.h"
 
 #define REQUIRE_PYTHON                                                                             \
 	"test -x \"$0\" && exec \"$@\""                                                            \

@@ -8,7 +8,7 @@
 
 #include "cli/base/options.h"
 #include "core/base/bytes.h"
-#include "sched/job/spec/spec.h"
+#include "sched/shared/job/spec/spec.h"
 
 /* Prints any error and returns the exit code. */
 int command_words_encode(const struct command_line *line, struct buffer *out);

@@ -5,7 +5,7 @@
 
 #include "cli/base/fail.h"
 #include "cli/base/options.h"
-#include "sched/job/spec/certified_label.h"
+#include "sched/shared/job/spec/certified_label.h"
 
 bool constraint_option_check(const char *value)
 {

@@ -6,7 +6,7 @@
 
 #include "cli/base/fail.h"
 #include "core/base/bytes_ops.h"
-#include "sched/job/spec/variables.h"
+#include "sched/shared/job/spec/variables.h"
 
 /* This process's NAME=VALUE entry, or NULL. */
 static const char *find_inherited(const char *name)

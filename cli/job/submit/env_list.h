@@ -2,7 +2,7 @@
 #pragma once
 
 #include "cli/base/options.h"
-#include "sched/job/spec/builder.h"
+#include "sched/shared/job/spec/builder.h"
 
 #define ENV_OPTION(setter)                                                                         \
 	{                                                                                          \

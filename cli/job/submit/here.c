@@ -15,8 +15,8 @@
 #include "core/base/must.h"
 #include "core/base/string_order.h"
 #include "core/base/text.h"
-#include "sched/job/arrays/columns.h"
-#include "sched/job/spec/variables.h"
+#include "sched/shared/job/arrays/columns.h"
+#include "sched/shared/job/spec/variables.h"
 
 static int check_spec(const struct job_spec *spec)
 {

@@ -4,7 +4,7 @@
  * columns are not replaced in them, and a sweep does not compare them with those of its earlier runs. */
 #pragma once
 
-#include "sched/job/spec/spec.h"
+#include "sched/shared/job/spec/spec.h"
 
 #define HERE_OPTION                                                                                \
 	{                                                                                          \

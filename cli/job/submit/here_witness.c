@@ -11,7 +11,7 @@
 #include <unistd.h>
 
 #include "core/os/fd.h"
-#include "sched/os/same_directory.h"
+#include "sched/worker/os/same_directory.h"
 
 #define NONCES_FILE "nonces"
 

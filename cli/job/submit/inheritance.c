@@ -8,8 +8,8 @@
 
 #include "core/base/bytes_ops.h"
 #include "core/base/gpu_list.h"
-#include "sched/proto/exec/owner_cache.h"
-#include "sched/proto/exec/slurm_job.h"
+#include "sched/shared/proto/exec/owner_cache.h"
+#include "sched/shared/proto/exec/slurm_job.h"
 
 /* Names, separated by spaces. A final * stands for any rest. */
 #define ATTEMPT_NAMES                                                                              \

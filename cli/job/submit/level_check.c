@@ -7,9 +7,9 @@
 #include "cli/base/fail.h"
 #include "cli/client/arguments.h"
 #include "cli/client/failover.h"
-#include "sched/api/jobs.h"
-#include "sched/job/file/job_file.h"
-#include "sched/state/schema_version.h"
+#include "sched/shared/api/jobs.h"
+#include "sched/shared/job/file/job_file.h"
+#include "sched/shared/state/schema_version.h"
 
 #define RESPONSE_TIMEOUT_MS 10000
 #define BRIEF_TIMEOUT_MS    1000

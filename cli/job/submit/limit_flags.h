@@ -2,9 +2,9 @@
  * print their errors. */
 #pragma once
 
-#include "sched/job/spec/attribute.h"
-#include "sched/job/spec/secret_list.h"
-#include "sched/proto/exec/exec_options.h"
+#include "sched/shared/job/spec/attribute.h"
+#include "sched/shared/job/spec/secret_list.h"
+#include "sched/shared/proto/exec/exec_options.h"
 
 int limit_flag_parse(const struct job_attribute *attribute, const char *value, uint64_t *out);
 int limit_flag_timeout(uint64_t *timeout_ms, const char *value);

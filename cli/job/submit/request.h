@@ -2,7 +2,7 @@
 #pragma once
 
 #include "cli/base/fail.h"
-#include "sched/job/spec/submit_request.h"
+#include "sched/shared/job/spec/submit_request.h"
 
 /* `job` may borrow from `request`, and is invalid afterwards. Prints any error and returns the exit
  * code. */

@@ -16,11 +16,11 @@
 #include "core/base/text.h"
 #include "core/base/text_file.h"
 #include "core/proto/rpc.h"
-#include "sched/api/command_job.h"
-#include "sched/api/services.h"
-#include "sched/job/file/job_file.h"
-#include "sched/job/file/service.h"
-#include "sched/job/spec/command_mistakes.h"
+#include "sched/shared/api/command_job.h"
+#include "sched/shared/api/services.h"
+#include "sched/shared/job/file/job_file.h"
+#include "sched/shared/job/file/service.h"
+#include "sched/shared/job/spec/command_mistakes.h"
 
 bool source_from_argument(struct job_source *source, const char *word)
 {

@@ -19,7 +19,7 @@
 #include "cli/client/arguments.h"
 #include "cli/job/files/upload.h"
 #include "core/proto/rpc.h"
-#include "sched/api/jobs.h"
+#include "sched/shared/api/jobs.h"
 
 /* Smaller input is not worth a request for the limit. */
 #define UNCHECKED_BYTES_MAX (1u << 20)

@@ -3,8 +3,8 @@
 
 #include "cli/base/options.h"
 #include "cli/client/local.h"
-#include "sched/job/spec/job_stdin.h"
-#include "sched/proto/files/job_files.h"
+#include "sched/shared/job/spec/job_stdin.h"
+#include "sched/shared/proto/files/job_files.h"
 
 /* Read it to its end, into an unnamed file, so that an upload can start over. Sets the size and
  * hash of what was read. Prints any error and returns the exit code. */

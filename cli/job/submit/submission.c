@@ -14,10 +14,10 @@
 #include "cli/job/submit/level_check.h"
 #include "cli/job/submit/standard_input.h"
 #include "core/base/must.h"
-#include "sched/api/jobs.h"
-#include "sched/api/services.h"
-#include "sched/job/launch.h"
-#include "sched/proto/exec/reserved_variables.h"
+#include "sched/shared/api/jobs.h"
+#include "sched/shared/api/services.h"
+#include "sched/shared/job/launch.h"
+#include "sched/shared/proto/exec/reserved_variables.h"
 
 /* The status request could delay a submission, so an ordinary failover goes without it. */
 #define FAILOVER_MS 2000

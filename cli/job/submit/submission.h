@@ -7,7 +7,7 @@
 #include "cli/job/submit/here.h"
 #include "cli/job/sweep/line_file.h"
 #include "core/base/limits.h"
-#include "sched/job/spec/submit_request.h"
+#include "sched/shared/job/spec/submit_request.h"
 
 #define SUBMIT_TIMEOUT_MS 15000 /* per try */
 

@@ -17,9 +17,9 @@
 #include "core/base/bytes_ops.h"
 #include "core/base/must.h"
 #include "core/os/clock.h"
-#include "sched/job/arrays/columns.h"
-#include "sched/job/spec/builder.h"
-#include "sched/job/spec/submit_request.h"
+#include "sched/shared/job/arrays/columns.h"
+#include "sched/shared/job/spec/builder.h"
+#include "sched/shared/job/spec/submit_request.h"
 
 /* The target of the options' `set` functions. */
 struct job_draft {

@@ -4,8 +4,8 @@
 #include "cli/base/fail.h"
 #include "cli/job/sweep/file_rows.h"
 #include "cli/job/sweep/results_index.h"
-#include "sched/job/arrays/row.h"
-#include "sched/job/arrays/row_paths.h"
+#include "sched/shared/job/arrays/row.h"
+#include "sched/shared/job/arrays/row_paths.h"
 
 /* Further collisions show when the files arrive, and lose nothing. */
 #define CHECKED_PATHS_MAX (1u << 24)

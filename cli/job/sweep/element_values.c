@@ -1,8 +1,8 @@
 /* Reads JOB_COLUMN_VALUES and JOB_COLUMN_LINE. */
 #include "cli/job/sweep/element_values.h"
 
-#include "sched/api/column_reader.h"
-#include "sched/api/job_columns.h"
+#include "sched/shared/api/column_reader.h"
+#include "sched/shared/api/job_columns.h"
 
 void element_values_read(const struct table *table, uint32_t row, struct columns *out)
 {

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "core/proto/table.h"
-#include "sched/job/arrays/columns.h"
+#include "sched/shared/job/arrays/columns.h"
 
 /* The names and values in the order of the table's columns, borrowed from the listing. An element
  * of --each-line has the one name `line`. The count is 0 if the job has no values. */

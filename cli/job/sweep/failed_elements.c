@@ -13,9 +13,9 @@
 #include "cli/job/sweep/element_values.h"
 #include "cli/job/sweep/failure_groups.h"
 #include "core/base/must.h"
-#include "sched/api/column_reader.h"
-#include "sched/api/job_columns.h"
-#include "sched/api/jobs.h"
+#include "sched/shared/api/column_reader.h"
+#include "sched/shared/api/job_columns.h"
+#include "sched/shared/api/jobs.h"
 
 #define REQUEST_TIMEOUT_MS      10000
 #define VALUE_SHOWN_MAX         80u

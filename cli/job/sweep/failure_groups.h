@@ -2,7 +2,7 @@
 #pragma once
 
 #include "cli/job/follow/error_line.h"
-#include "sched/job/failure_text.h"
+#include "sched/shared/job/failure_text.h"
 
 #define FAILURE_GROUPS_MAX   8u
 #define FAILURE_EXAMPLES_MAX 5u

@@ -15,8 +15,8 @@
 #include "core/base/bytes_ops.h"
 #include "core/base/must.h"
 #include "core/base/text.h"
-#include "sched/os/credential_files.h"
-#include "sched/proto/files/results_markers.h"
+#include "sched/shared/proto/files/results_markers.h"
+#include "sched/worker/os/credential_files.h"
 
 enum { FILE_PATH, FILE_NAME, FILE_STEM, FILE_DIR, FILE_COLUMN_COUNT };
 

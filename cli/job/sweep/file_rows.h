@@ -4,8 +4,8 @@
 
 #include <limits.h>
 
-#include "sched/job/arrays/columns.h"
-#include "sched/job/arrays/input_table.h"
+#include "sched/shared/job/arrays/columns.h"
+#include "sched/shared/job/arrays/input_table.h"
 
 /* `pattern` is a directory, for the files in it that are not hidden, or else a shell's pattern. If the
  * job `is_uploaded` to, `path` is where it finds the file, and `upload` becomes the local path with a

@@ -12,7 +12,7 @@
 #include "cli/base/files.h"
 #include "core/base/bytes_ops.h"
 #include "core/base/string_order.h"
-#include "sched/proto/files/path_pattern.h"
+#include "sched/shared/proto/files/path_pattern.h"
 
 #define SPECIAL_CHARACTERS "\\*?[{"
 

@@ -5,7 +5,7 @@
 #include "cli/base/files.h"
 #include "cli/job/sweep/results_tree.h"
 #include "cli/job/sweep/row_contents.h"
-#include "sched/proto/files/results_markers.h"
+#include "sched/shared/proto/files/results_markers.h"
 
 bool finished_results_include(const struct results_directory *d, const struct results_entry *entry)
 {

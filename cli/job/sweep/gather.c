@@ -23,7 +23,7 @@
 #include "cli/job/sweep/row_contents.h"
 #include "core/base/grow.h"
 #include "core/base/must.h"
-#include "sched/api/jobs.h"
+#include "sched/shared/api/jobs.h"
 
 #define REQUEST_TIMEOUT_MS 10000
 /* A save syncs the new files and rewrites the table, so it waits this many times as long as the

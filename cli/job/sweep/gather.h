@@ -7,7 +7,7 @@
 #include "cli/client/local.h"
 #include "cli/job/submit/submission.h"
 #include "cli/job/sweep/results_directory.h"
-#include "sched/job/arrays/columns.h"
+#include "sched/shared/job/arrays/columns.h"
 
 #define RESULTS_OPTION                                                                             \
 	{                                                                                          \

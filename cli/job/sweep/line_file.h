@@ -3,7 +3,7 @@
 
 #include <limits.h>
 
-#include "sched/job/arrays/columns.h"
+#include "sched/shared/job/arrays/columns.h"
 
 /* Starts zeroed. */
 struct line_file {
@@ -12,7 +12,7 @@ struct line_file {
 	struct job_lines lines;
 	char path[PATH_MAX];       /* of the file that they came from, or "" */
 	char own_upload[PATH_MAX]; /* each row's file: a path with a column, or "" */
-	bool has_selections;    /* each row now selects its files (sched/job/arrays/row_files.h) */
+	bool has_selections; /* each row now selects its files (sched/shared/job/arrays/row_files.h) */
 	struct row_storage job; /* what the job's spec borrows */
 };
 

@@ -11,7 +11,7 @@
 #pragma once
 
 #include "cli/job/sweep/metrics.h"
-#include "sched/job/arrays/columns.h"
+#include "sched/shared/job/arrays/columns.h"
 
 #define METRIC_FILE_SUFFIX ".json"
 

@@ -11,7 +11,7 @@
 #include "cli/job/sweep/upload_links.h"
 #include "core/base/bytes_ops.h"
 #include "core/base/text.h"
-#include "sched/job/arrays/table_command.h"
+#include "sched/shared/job/arrays/table_command.h"
 
 #define SEPARATORS " \t\n\"'`;|&()<>=,"
 

@@ -5,7 +5,7 @@
  * before the first run. */
 #pragma once
 
-#include "sched/job/arrays/columns.h"
+#include "sched/shared/job/arrays/columns.h"
 
 /* A word has a bit of `outputs` by its position. Later ones are never taken for outputs. */
 #define NAMED_OUTPUTS_MAX 64u

@@ -20,7 +20,7 @@
 #include "core/os/directory.h"
 #include "core/os/fd.h"
 #include "core/os/tree_removal.h"
-#include "sched/proto/files/results_markers.h"
+#include "sched/shared/proto/files/results_markers.h"
 
 #define TEMPORARY_FILE        ".witan-results.new"
 #define SECOND_TEMPORARY_FILE ".witan-table.new"

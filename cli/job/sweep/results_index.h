@@ -10,7 +10,7 @@
 #include "cli/job/sweep/element_names.h"
 #include "cli/job/sweep/result_origin.h"
 #include "core/base/id.h"
-#include "sched/job/arrays/columns.h"
+#include "sched/shared/job/arrays/columns.h"
 
 /* Several times what the largest table of inputs needs. */
 #define RESULTS_INDEX_MAX (2u << 30)

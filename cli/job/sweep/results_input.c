@@ -12,7 +12,7 @@
 #include "cli/job/sweep/finished_results.h"
 #include "core/base/bytes_ops.h"
 #include "core/base/text.h"
-#include "sched/proto/files/results_markers.h"
+#include "sched/shared/proto/files/results_markers.h"
 
 #define SEARCHED_NAMES_MAX 100000u
 

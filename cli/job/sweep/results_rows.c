@@ -12,8 +12,8 @@
 #include "core/base/bytes_ops.h"
 #include "core/base/suggest.h"
 #include "core/base/text.h"
-#include "sched/job/arrays/placeholder_check.h"
-#include "sched/proto/files/results_markers.h"
+#include "sched/shared/job/arrays/placeholder_check.h"
+#include "sched/shared/proto/files/results_markers.h"
 
 #define DIRECTORY_COLUMN "directory"
 #define INPUT_PREFIX     "input_"

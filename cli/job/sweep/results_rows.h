@@ -3,8 +3,8 @@
 
 #include <limits.h>
 
-#include "sched/job/arrays/input_table.h"
-#include "sched/job/spec/spec.h"
+#include "sched/shared/job/arrays/input_table.h"
+#include "sched/shared/job/spec/spec.h"
 
 /* The table of `--each-row DIRECTORY`: each row's inputs, the column `directory`, and the metrics that
  * `spec` or `other_uses` (table_input.h) names; a row that lacks one counts as failed. If the job gets a

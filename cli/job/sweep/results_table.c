@@ -7,9 +7,9 @@
 #include "core/base/bytes_ops.h"
 #include "core/base/json_escape.h"
 #include "core/base/must.h"
-#include "sched/api/column_reader.h"
-#include "sched/api/job_columns.h"
-#include "sched/job/job.h"
+#include "sched/shared/api/column_reader.h"
+#include "sched/shared/api/job_columns.h"
+#include "sched/shared/job/job.h"
 
 enum own_column {
 	OWN_INDEX,

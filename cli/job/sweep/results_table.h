@@ -5,7 +5,7 @@
 
 #include "cli/job/sweep/results_gaps.h"
 #include "core/proto/table.h"
-#include "sched/job/arrays/columns.h"
+#include "sched/shared/job/arrays/columns.h"
 
 /* The functions below replace the content of both. */
 struct result_lines {

@@ -14,7 +14,7 @@
 #include "core/base/text.h"
 #include "core/os/directory.h"
 #include "core/os/fd.h"
-#include "sched/proto/files/results_markers.h"
+#include "sched/shared/proto/files/results_markers.h"
 
 /* Paths are relative to the results directory. */
 #define TREE              ".."

@@ -1,9 +1,9 @@
-/* One witan-files for the archives of many elements (sched/proto/files/unpack_series.h). It is started
+/* One witan-files for the archives of many elements (sched/shared/proto/files/unpack_series.h). It is started
  * for the first of them. Functions print their errors, and the helper's. */
 #pragma once
 
 #include "cli/job/files/files_child.h"
-#include "sched/proto/files/unpack_series.h"
+#include "sched/shared/proto/files/unpack_series.h"
 
 /* Start with all members zero. */
 struct series_unpacker {

@@ -17,8 +17,8 @@
 #include "core/base/bytes_ops.h"
 #include "core/base/must.h"
 #include "core/base/text.h"
-#include "sched/api/jobs.h"
-#include "sched/job/spec/idempotency.h"
+#include "sched/shared/api/jobs.h"
+#include "sched/shared/job/spec/idempotency.h"
 
 #define COLUMN_LIST_MAX 400u
 

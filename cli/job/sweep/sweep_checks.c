@@ -12,12 +12,12 @@
 #include "core/base/bytes_ops.h"
 #include "core/base/must.h"
 #include "core/base/text.h"
-#include "sched/job/arrays/row.h"
-#include "sched/job/arrays/row_paths.h"
-#include "sched/job/arrays/table_command.h"
-#include "sched/job/spec/submit_request.h"
+#include "sched/shared/job/arrays/row.h"
+#include "sched/shared/job/arrays/row_paths.h"
+#include "sched/shared/job/arrays/table_command.h"
+#include "sched/shared/job/spec/submit_request.h"
 
-/* sched/job/arrays checks what every client submits. The options here exist only on a command line. */
+/* sched/shared/job/arrays checks what every client submits. The options here exist only on a command line. */
 static int check_option(const struct command_line *line, const struct option_use *use,
 			const struct columns *columns)
 {

@@ -18,9 +18,9 @@
 #include "cli/job/sweep/sweep_plan.h"
 #include "core/base/bytes_ops.h"
 #include "core/os/fd.h"
-#include "sched/job/arrays/row.h"
-#include "sched/job/arrays/row_paths.h"
-#include "sched/proto/files/prepare_protocol.h"
+#include "sched/shared/job/arrays/row.h"
+#include "sched/shared/job/arrays/row_paths.h"
+#include "sched/shared/proto/files/prepare_protocol.h"
 
 /* Files in place may add up to terabytes, so a larger one counts by its size and time. */
 #define IN_PLACE_READ_MAX    (256u << 10)

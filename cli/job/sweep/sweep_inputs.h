@@ -6,7 +6,7 @@
 #include "cli/job/submit/submission.h"
 #include "cli/job/sweep/result_origin.h"
 #include "cli/job/sweep/shared_files.h"
-#include "sched/job/arrays/columns.h"
+#include "sched/shared/job/arrays/columns.h"
 
 /* Starts zeroed. */
 struct sweep_inputs {

@@ -10,7 +10,7 @@
 #include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "core/base/text.h"
-#include "sched/job/arrays/row.h"
+#include "sched/shared/job/arrays/row.h"
 
 /* Stands for a row that does not run, since an element's index is the number of its line. */
 #define UNUSED_LINE "-"

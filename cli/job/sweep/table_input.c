@@ -14,7 +14,7 @@
 #include "core/base/bytes_ops.h"
 #include "core/os/fd.h"
 #include "core/os/process.h"
-#include "sched/job/arrays/input_table.h"
+#include "sched/shared/job/arrays/input_table.h"
 
 static int run_helper(struct bytes content, struct buffer *response)
 {

@@ -7,7 +7,7 @@
 #include "cli/job/sweep/download_paths.h"
 #include "cli/job/sweep/results_directory.h"
 #include "core/base/must.h"
-#include "sched/job/spec/submit_request.h"
+#include "sched/shared/job/spec/submit_request.h"
 
 #define ADDED_OPTIONS_MAX 3u
 

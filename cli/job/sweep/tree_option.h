@@ -4,7 +4,7 @@
 
 #include "cli/base/options.h"
 #include "cli/job/submit/submission.h"
-#include "sched/proto/files/results_markers.h"
+#include "sched/shared/proto/files/results_markers.h"
 
 #define TREE_OPTION                                                                                \
 	{                                                                                          \

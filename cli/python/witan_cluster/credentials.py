@@ -1,4 +1,4 @@
-"""Recognizes the credentials that an upload leaves out unless they are named, as sched/os/credential_files.c does."""
+"""Recognizes the credentials that an upload leaves out unless they are named, as sched/worker/os/credential_files.c does."""
 from __future__ import annotations
 
 import codecs

@@ -31,13 +31,13 @@ UPLOAD_TIMEOUT_S = 120.0  # the last part waits until two schedulers have synced
 REPORT_OWNER = "witan"  # of the entries that the API adds; those of jobs have none
 REPORT_NAME = "witan-warnings.json"
 KEPT_APART_MARK = "SCHILY.xattr.user.witan.kept_apart"
-KEPT_APART_RECORD = ".witan-kept-apart"  # as in sched/archive/kept_apart.h
+KEPT_APART_RECORD = ".witan-kept-apart"  # as in sched/files/archive/kept_apart.h
 # The last suffix in a name, and what precedes it.
 KEPT_APART_SUFFIX = re.compile(r"((?:.*/)?[^/]+?)(?:\.element-\d+(?:\.step-\d+)?|\.step-\d+)(?:~\d+)?(?=/|\Z)", re.S)
 REPLACED_DIRECTORY = ".replaced"
-RESULTS_MARKERS = (".witan-results", ".witan-sweep")  # as in sched/proto/files/results_markers.h
-HERE_FOLDER_PREFIX = ".witan-here-"  # as in sched/proto/exec/here.h
-RESULTS_INDEXES = (".witan-results", ".witan-sweep/.witan-results")  # as in sched/proto/files/results_markers.h
+RESULTS_MARKERS = (".witan-results", ".witan-sweep")  # as in sched/shared/proto/files/results_markers.h
+HERE_FOLDER_PREFIX = ".witan-here-"  # as in sched/shared/proto/exec/here.h
+RESULTS_INDEXES = (".witan-results", ".witan-sweep/.witan-results")  # as in sched/shared/proto/files/results_markers.h
 # The kinds of loss that concern only what the job did not save. After any other, the copy may be incomplete.
 # UPGRADE_FROM(0.6.0): delete "incomplete"; its nodes send it for an element's "unmatched".
 HARMLESS_LOSSES = ("unmatched", "incomplete", "not_run", "released", "dangling_link", "overwritten", "kept_apart")

@@ -19,8 +19,8 @@
 #include "cli/slurm/options/placement.h"
 #include "cli/slurm/options/script.h"
 #include "core/os/fd.h"
-#include "sched/api/jobs.h"
-#include "sched/proto/end_reason.h"
+#include "sched/shared/api/jobs.h"
+#include "sched/shared/proto/end_reason.h"
 
 #define LONG_POLL_MS 20000u
 

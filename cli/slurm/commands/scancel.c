@@ -17,7 +17,7 @@
 #include "cli/slurm/runtime/connection.h"
 #include "cli/slurm/runtime/layout.h"
 #include "core/base/grow.h"
-#include "sched/api/jobs.h"
+#include "sched/shared/api/jobs.h"
 
 const struct slurm_option scancel_options[] = {
 	{"account", 'A', .type = SLURM_VALUE, .is_filter = true},

@@ -15,7 +15,7 @@
 #include "cli/slurm/listings/jobs.h"
 #include "cli/slurm/options/query_options.h"
 #include "core/base/grow.h"
-#include "sched/api/jobs.h"
+#include "sched/shared/api/jobs.h"
 
 const struct slurm_option scontrol_options[] = {
 	{"oneliner", .letter = 'o'},

@@ -10,7 +10,7 @@
 #include "cli/slurm/commands.h"
 #include "cli/slurm/listings/nodes.h"
 #include "cli/slurm/options/request.h"
-#include "sched/api/workers.h"
+#include "sched/shared/api/workers.h"
 
 #define ABBREVIATION_MIN 3u
 

@@ -8,7 +8,7 @@
 #include "cli/client/arguments.h"
 #include "cli/slurm/cluster.h"
 #include "cli/slurm/options/values.h"
-#include "sched/api/reboots.h"
+#include "sched/shared/api/reboots.h"
 
 /* `list` is NULL if the command names no nodes. */
 static int send_request(struct reboot_request *request, const char *list)

@@ -12,8 +12,8 @@
 #include "cli/slurm/listings/nodes.h"
 #include "cli/slurm/listings/reservations.h"
 #include "cli/slurm/options/values.h"
-#include "sched/api/windows.h"
-#include "sched/job/spec/spec.h"
+#include "sched/shared/api/windows.h"
+#include "sched/shared/job/spec/spec.h"
 
 #define MINUTE_US (60 * SECOND_US)
 /* What Slurm makes of an infinite duration. */

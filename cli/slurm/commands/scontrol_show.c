@@ -10,7 +10,7 @@
 #include "cli/slurm/listings/job_fields.h"
 #include "cli/slurm/listings/nodes.h"
 #include "cli/slurm/listings/reservations.h"
-#include "sched/api/jobs.h"
+#include "sched/shared/api/jobs.h"
 
 /* In the notation of `squeue --Format`: each `,FIELD:` stands for a value. */
 #define JOB_FORMAT_BEFORE_EXIT_CODE                                                                \

@@ -26,11 +26,11 @@
 #include "core/base/bytes_ops.h"
 #include "core/base/pack.h"
 #include "core/base/text.h"
-#include "sched/api/job_columns.h"
-#include "sched/api/jobs.h"
-#include "sched/api/worker_columns.h"
-#include "sched/job/spec/dependency.h"
-#include "sched/job/spec/submit_request.h"
+#include "sched/shared/api/job_columns.h"
+#include "sched/shared/api/jobs.h"
+#include "sched/shared/api/worker_columns.h"
+#include "sched/shared/job/spec/dependency.h"
+#include "sched/shared/job/spec/submit_request.h"
 
 /* The job exists by then, so its number is worth a longer wait. */
 #define NUMBER_TIMEOUT_MS 60000

@@ -9,7 +9,7 @@
 #include "cli/slurm/cluster.h"
 #include "core/base/grow.h"
 #include "core/base/u32_order.h"
-#include "sched/proto/wait_cause.h"
+#include "sched/shared/proto/wait_cause.h"
 
 #define LISTED_INDEXES_MAX 10u /* more are written as FIRST-LAST:STEP */
 

@@ -3,7 +3,7 @@
 
 #include "cli/slurm/listings/job_row.h"
 #include "core/proto/listing_query.h"
-#include "sched/api/jobs.h"
+#include "sched/shared/api/jobs.h"
 
 struct listed_row {
 	struct slurm_row row;  /* valid during the call */

@@ -7,9 +7,9 @@
 
 #include "cli/base/fail.h"
 #include "cli/slurm/cluster.h"
-#include "sched/job/cause_rules.h"
-#include "sched/job/job_state.h"
-#include "sched/proto/wait_cause.h"
+#include "sched/shared/job/cause_rules.h"
+#include "sched/shared/job/job_state.h"
+#include "sched/shared/proto/wait_cause.h"
 
 /* Only the states of jobs that have not ended have a reason. */
 static const struct {

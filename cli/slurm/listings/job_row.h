@@ -3,7 +3,7 @@
 
 #include "cli/slurm/listings/jobs.h"
 #include "core/proto/table.h"
-#include "sched/api/job_columns.h"
+#include "sched/shared/api/job_columns.h"
 
 /* A page of RPC_JOBS, or the response to RPC_JOB. Set `table`, and zero the rest. */
 struct listed_jobs {

@@ -17,7 +17,7 @@
 #include "cli/slurm/listings/job_pages.h"
 #include "core/base/grow.h"
 #include "core/os/clock.h"
-#include "sched/auth/owner.h"
+#include "sched/shared/auth/owner.h"
 
 #define UNFOLDED_MAX JOBS_MAX
 #define NO_STATE     (1u << SLURM_STATE_COUNT)

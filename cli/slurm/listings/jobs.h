@@ -3,7 +3,7 @@
 
 #include "cli/slurm/options/request.h"
 #include "core/base/id.h"
-#include "sched/proto/exec/slurm_state.h"
+#include "sched/shared/proto/exec/slurm_state.h"
 
 #define SLURM_ALL_STATES           ((1u << SLURM_STATE_COUNT) - 1)
 #define SLURM_ACTIVE_STATES        ((1u << SLURM_COMPLETED) - 1)

@@ -6,7 +6,7 @@
 
 #include "cli/slurm/cluster.h"
 #include "cli/slurm/listings/time_format.h"
-#include "sched/api/problem_listing.h"
+#include "sched/shared/api/problem_listing.h"
 
 /* Where Slurm takes a node out of service by itself, it names its own user. */
 #define PROBLEM_USER "witan"

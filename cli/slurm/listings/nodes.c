@@ -15,9 +15,9 @@
 #include "core/base/string_order.h"
 #include "core/proto/node_columns.h"
 #include "core/proto/node_rpc.h"
-#include "sched/api/drain_columns.h"
-#include "sched/api/groups.h"
-#include "sched/api/worker_columns.h"
+#include "sched/shared/api/drain_columns.h"
+#include "sched/shared/api/groups.h"
+#include "sched/shared/api/worker_columns.h"
 
 static const char *text(const struct table *table, uint32_t row, enum worker_column column)
 {

@@ -11,8 +11,8 @@
 #include "cli/slurm/listings/time_format.h"
 #include "cli/slurm/options/values.h"
 #include "core/base/text.h"
-#include "sched/api/column_reader.h"
-#include "sched/api/windows.h"
+#include "sched/shared/api/column_reader.h"
+#include "sched/shared/api/windows.h"
 
 #define NO_RESERVATIONS "No reservations in the system"
 

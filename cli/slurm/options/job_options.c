@@ -15,7 +15,7 @@
 #include "cli/slurm/options/placement.h"
 #include "core/base/bytes_ops.h"
 #include "core/os/fd.h"
-#include "sched/os/interpreter.h"
+#include "sched/worker/os/interpreter.h"
 
 /* Each of these returns NULL or an error message. */
 

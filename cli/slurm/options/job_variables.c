@@ -9,7 +9,7 @@
 #include "cli/base/files.h"
 #include "cli/slurm/options/placement.h"
 #include "core/base/bytes_ops.h"
-#include "sched/proto/exec/slurm_job.h"
+#include "sched/shared/proto/exec/slurm_job.h"
 
 enum scope {
 	ALWAYS,

@@ -9,9 +9,9 @@
 #include "cli/client/arguments.h"
 #include "cli/slurm/cluster.h"
 #include "core/config/selector.h"
-#include "sched/api/groups.h"
-#include "sched/api/worker_columns.h"
-#include "sched/job/spec/submit_request.h"
+#include "sched/shared/api/groups.h"
+#include "sched/shared/api/worker_columns.h"
+#include "sched/shared/job/spec/submit_request.h"
 
 #define UNAVAILABLE "Requested node configuration is not available: "
 

@@ -3,7 +3,7 @@
 
 #include "cli/slurm/options/request.h"
 #include "cli/slurm/runtime/protocol.h"
-#include "sched/job/spec/spec.h"
+#include "sched/shared/job/spec/spec.h"
 
 /* Set the group, constraints and size of an empty `spec`, and record the choices in `options`. Returns NULL or an
  * error message. */

@@ -6,7 +6,7 @@
 
 #include "core/base/limits.h"
 #include "core/base/text.h"
-#include "sched/proto/exec/slurm_job.h"
+#include "sched/shared/proto/exec/slurm_job.h"
 
 #define VALUE     .type = SLURM_VALUE
 #define OPTIONAL  .type = SLURM_OPTIONAL

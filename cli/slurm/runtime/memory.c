@@ -8,7 +8,7 @@
 
 #include "cli/slurm/strings.h"
 #include "core/os/fd.h"
-#include "sched/os/cgroup.h"
+#include "sched/worker/os/cgroup.h"
 
 #define KILL_COUNTER    "oom_kill "
 #define SCORE_FILE      "/proc/self/oom_score_adj"

@@ -17,8 +17,8 @@
 #include "cli/slurm/runtime/rlimits.h"
 #include "core/base/gpu_list.h"
 #include "core/base/must.h"
-#include "sched/os/isolated_view.h"
-#include "sched/proto/exec/job_tmpdir.h"
+#include "sched/shared/proto/exec/job_tmpdir.h"
+#include "sched/worker/os/isolated_view.h"
 
 static struct rlimit original_file_limit;
 

@@ -5,7 +5,7 @@
 #include "cli/slurm/strings.h"
 #include "core/base/addr.h"
 #include "core/base/limits.h"
-#include "sched/proto/exec/slurm_job.h"
+#include "sched/shared/proto/exec/slurm_job.h"
 
 #define SLURM_KEY_SIZE 32u
 /* The payload is cut into parts. The first is a secret of the job, and the others, which only a
@@ -95,7 +95,7 @@ struct slurm_payload {
 	struct slurm_key_file key_file;
 	struct slurm_rlimits rlimits;
 	/* Written as 0. Stored payloads with fewer fields keep old rules for dependencies; see
-	 * sched/old_data/slurm_dependencies.h. */
+	 * sched/shared/old_data/slurm_dependencies.h. */
 	uint32_t unused;
 	/* If the job has several nodes, those that the launcher starts must have the account's key,
 	 * unless it is declined. Absent in older records, whose jobs go on without it. */

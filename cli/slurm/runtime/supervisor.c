@@ -34,11 +34,11 @@
 #include "core/os/clock.h"
 #include "core/os/deadline_notice.h"
 #include "core/os/fd.h"
-#include "sched/job/arrays/array.h"
-#include "sched/os/isolated_view.h"
-#include "sched/os/supervisor_status.h"
-#include "sched/proto/exec/exec_options.h"
-#include "sched/proto/exec/job_token.h"
+#include "sched/shared/job/arrays/array.h"
+#include "sched/shared/proto/exec/exec_options.h"
+#include "sched/shared/proto/exec/job_token.h"
+#include "sched/worker/os/isolated_view.h"
+#include "sched/worker/os/supervisor_status.h"
 
 /* Without the first supervisor, the director ends the job long before this. */
 #define ORPHAN_TIMEOUT_MS  120000

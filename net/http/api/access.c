@@ -1,5 +1,5 @@
 /* Operations on users, tokens and sessions. */
-#include "sched/api/access.h"
+#include "sched/shared/api/access.h"
 
 #include <stdio.h>
 
@@ -7,9 +7,9 @@
 #include "net/http/api/value.h"
 #include "net/http/builtin/builtin.h"
 #include "net/http/builtin/site.h"
-#include "sched/api/accounts.h"
-#include "sched/api/record_columns.h"
-#include "sched/api/user_removal.h"
+#include "sched/shared/api/accounts.h"
+#include "sched/shared/api/record_columns.h"
+#include "sched/shared/api/user_removal.h"
 
 static const char *const roles[] = {"viewer", "operator", "admin", NULL};
 

@@ -7,7 +7,7 @@
 #include "net/http/api/routes.h"
 #include "net/http/api/validate.h"
 #include "net/http/builtin/builtin.h"
-#include "sched/job/spec/idempotency.h"
+#include "sched/shared/job/spec/idempotency.h"
 
 static bool match_path(const char *pattern, const char *path, struct bytes *parameter)
 {

@@ -3,9 +3,9 @@
 #include "net/http/api/operations.h"
 #include "net/http/api/render.h"
 #include "net/http/api/value.h"
-#include "sched/api/column_reader.h"
-#include "sched/api/files.h"
-#include "sched/api/job_columns.h"
+#include "sched/shared/api/column_reader.h"
+#include "sched/shared/api/files.h"
+#include "sched/shared/api/job_columns.h"
 
 /* Leaves room for the next end, and for AWAITED_END_NONE. */
 #define TAKEN_MAX (UINT32_MAX - 2)

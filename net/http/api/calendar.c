@@ -1,5 +1,5 @@
 /* Operations on calendar entries. */
-#include "sched/api/calendar.h"
+#include "sched/shared/api/calendar.h"
 #include "core/base/must.h"
 
 #include "net/http/api/job_request.h"
@@ -7,10 +7,10 @@
 #include "net/http/api/page.h"
 #include "net/http/api/services.h"
 #include "net/http/api/value.h"
-#include "sched/api/command_job.h"
-#include "sched/api/record_columns.h"
-#include "sched/job/file/job_file.h"
-#include "sched/job/spec/command_mistakes.h"
+#include "sched/shared/api/command_job.h"
+#include "sched/shared/api/record_columns.h"
+#include "sched/shared/job/file/job_file.h"
+#include "sched/shared/job/spec/command_mistakes.h"
 
 #define ZONE_FILE_MAX (64u << 10) /* the largest in tzdata has 4 KiB */
 

@@ -9,7 +9,7 @@
 #include "core/base/must.h"
 #include "net/http/api/render.h"
 #include "net/http/api/value.h"
-#include "sched/api/jobs.h"
+#include "sched/shared/api/jobs.h"
 
 static void call_fini(void *state)
 {

@@ -6,12 +6,12 @@
 #include "net/http/api/page.h"
 #include "net/http/api/render.h"
 #include "net/http/api/value.h"
-#include "sched/api/audit.h"
-#include "sched/api/health.h"
-#include "sched/api/member_filter.h"
-#include "sched/api/record_columns.h"
-#include "sched/api/worker_columns.h"
-#include "sched/job/spec/certified_label.h"
+#include "sched/shared/api/audit.h"
+#include "sched/shared/api/health.h"
+#include "sched/shared/api/member_filter.h"
+#include "sched/shared/api/record_columns.h"
+#include "sched/shared/api/worker_columns.h"
+#include "sched/shared/job/spec/certified_label.h"
 
 /* --- status and health --- */
 

@@ -3,7 +3,7 @@
 #include "net/http/api/operations.h"
 #include "net/http/api/render.h"
 #include "net/http/api/value.h"
-#include "sched/api/role.h"
+#include "sched/shared/api/role.h"
 
 #define DETAILS_TIMEOUT_MS 1000u
 #define DRILL_TIMEOUT_MS   30000u /* far longer than a failover should take */

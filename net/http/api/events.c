@@ -12,7 +12,7 @@
 #include "net/http/api/operations.h"
 #include "net/http/api/render.h"
 #include "net/http/api/value.h"
-#include "sched/job/spec/certified_label.h"
+#include "sched/shared/job/spec/certified_label.h"
 
 #define EVENT_ID_MAX     128u
 #define QUERY_DEFAULT_MS 5000u

@@ -1,12 +1,12 @@
 /* Operations on worker groups. */
-#include "sched/api/groups.h"
+#include "sched/shared/api/groups.h"
 
 #include "net/http/api/job_request.h"
 #include "net/http/api/jobs.h"
 #include "net/http/api/operations.h"
 #include "net/http/api/page.h"
 #include "net/http/api/value.h"
-#include "sched/api/worker_columns.h"
+#include "sched/shared/api/worker_columns.h"
 
 static json_t *zip_members(json_t *row)
 {

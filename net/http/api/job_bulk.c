@@ -6,7 +6,7 @@
 #include "net/http/api/operations.h"
 #include "net/http/api/render.h"
 #include "net/http/api/value.h"
-#include "sched/api/request_list.h"
+#include "sched/shared/api/request_list.h"
 
 static_assert(API_PAGE_MAX <= REQUEST_LIST_MAX, "a page is one request");
 

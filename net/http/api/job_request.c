@@ -8,11 +8,11 @@
 #include "core/base/text_file.h"
 #include "net/http/api/job_table.h"
 #include "net/http/api/value.h"
-#include "sched/job/arrays/row_files.h"
-#include "sched/job/file/job_file.h"
-#include "sched/job/spec/builder.h"
-#include "sched/job/spec/command_mistakes.h"
-#include "sched/job/spec/variables.h"
+#include "sched/shared/job/arrays/row_files.h"
+#include "sched/shared/job/file/job_file.h"
+#include "sched/shared/job/spec/builder.h"
+#include "sched/shared/job/spec/command_mistakes.h"
+#include "sched/shared/job/spec/variables.h"
 
 #define JOB_ID_PATTERN "^[0-9A-Fa-fn][0-9A-Fa-f.-]*$"
 

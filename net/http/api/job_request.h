@@ -2,8 +2,8 @@
 #pragma once
 
 #include "net/http/api/call.h"
-#include "sched/job/arrays/input_table.h"
-#include "sched/job/spec/spec.h"
+#include "sched/shared/job/arrays/input_table.h"
+#include "sched/shared/job/spec/spec.h"
 
 #define FIELD_COMMAND(...)                                                                         \
 	FIELD("command", STRING, __VA_ARGS__, .list = true, .min_items = 1,                        \

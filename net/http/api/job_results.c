@@ -7,7 +7,7 @@
 #include "core/base/text.h"
 #include "net/http/api/jobs.h"
 #include "net/http/api/value.h"
-#include "sched/api/results_reader.h"
+#include "sched/shared/api/results_reader.h"
 
 /* The last entry, if there are losses. The entries of jobs have no owner. */
 #define REPORT_NAME         "witan-warnings.json"

@@ -2,8 +2,8 @@
 #pragma once
 
 #include "net/http/api/call.h"
-#include "sched/job/arrays/input_table.h"
-#include "sched/job/file/job_file.h"
+#include "sched/shared/job/arrays/input_table.h"
+#include "sched/shared/job/file/job_file.h"
 
 extern const struct api_schema job_list_of_values_schema;
 

@@ -5,10 +5,10 @@
 #include "net/http/api/operations.h"
 #include "net/http/api/page.h"
 #include "net/http/api/value.h"
-#include "sched/api/job_columns.h"
-#include "sched/api/usage.h"
-#include "sched/job/end_cause.h"
-#include "sched/job/records/attempt_history.h"
+#include "sched/shared/api/job_columns.h"
+#include "sched/shared/api/usage.h"
+#include "sched/shared/job/end_cause.h"
+#include "sched/shared/job/records/attempt_history.h"
 
 /* The default is below the idle timeout of common proxies. */
 #define WAIT_DEFAULT_MS 25000u

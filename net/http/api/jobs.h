@@ -3,7 +3,7 @@
 
 #include "core/proto/listing_query.h"
 #include "net/http/api/call.h"
-#include "sched/api/jobs.h"
+#include "sched/shared/api/jobs.h"
 
 /* Copy the path's job reference. Responds with an error if it cannot be one. */
 bool jobs_read_reference(struct api_call *call, char out[JOB_REF_LEN + 1]);

@@ -5,7 +5,7 @@
 
 #include "core/base/must.h"
 #include "net/http/base/limits.h"
-#include "sched/api/access.h"
+#include "sched/shared/api/access.h"
 
 static void on_identified(struct exchange *x, uint32_t tag, const struct rpc_response *response)
 {

@@ -3,7 +3,7 @@
 #include "net/http/api/page.h"
 #include "net/http/api/render.h"
 #include "net/http/api/value.h"
-#include "sched/api/problem_listing.h"
+#include "sched/shared/api/problem_listing.h"
 
 #define HOST_HEADER_MAX 260u /* a DNS name and a port */
 

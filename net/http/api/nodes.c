@@ -5,10 +5,10 @@
 #include "net/http/api/operations.h"
 #include "net/http/api/value.h"
 #include "net/http/builtin/site.h"
-#include "sched/api/accounts.h"
-#include "sched/api/invites.h"
-#include "sched/api/keys.h"
-#include "sched/api/record_columns.h"
+#include "sched/shared/api/accounts.h"
+#include "sched/shared/api/invites.h"
+#include "sched/shared/api/keys.h"
+#include "sched/shared/api/record_columns.h"
 
 #define DEFAULT_TTL_MS 3600000u
 

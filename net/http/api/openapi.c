@@ -3,7 +3,7 @@
 
 #include "net/http/api/limits.h"
 #include "net/http/api/value.h"
-#include "sched/auth/principal.h"
+#include "sched/shared/auth/principal.h"
 
 struct generator {
 	json_t *schemas; /* components.schemas */

@@ -1,7 +1,7 @@
 /* Operations that read a job's output.
  *
  * A reader has one RPC in flight, and sends the next only when the client has taken everything
- * written. sched/api/job_output.h decides what to read. */
+ * written. sched/shared/api/job_output.h decides what to read. */
 #include <stdio.h>
 #include <sys/param.h>
 
@@ -11,7 +11,7 @@
 #include "net/http/api/operations.h"
 #include "net/http/api/output_writer.h"
 #include "net/http/api/value.h"
-#include "sched/api/job_output.h"
+#include "sched/shared/api/job_output.h"
 
 /* A connection that stalls is closed sooner. The rest is for the client to resume. */
 #define OUTPUT_HOLD_S 300u

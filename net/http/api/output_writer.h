@@ -2,8 +2,8 @@
 #pragma once
 
 #include "net/http/api/call.h"
-#include "sched/api/output_attempts.h"
-#include "sched/api/output_merge.h"
+#include "sched/shared/api/output_attempts.h"
+#include "sched/shared/api/output_merge.h"
 
 struct output_writer {
 	struct api_call *call;

@@ -6,7 +6,7 @@
 #include "net/http/api/operations.h"
 #include "net/http/api/page.h"
 #include "net/http/api/value.h"
-#include "sched/api/limits.h"
+#include "sched/shared/api/limits.h"
 
 static API_LISTING_SCHEMA(quota_schema, "OwnerLimits", NULL, QUOTA_COLUMNS, &quota_view);
 

@@ -1,5 +1,5 @@
 /* Operations on rolling reboots. */
-#include "sched/api/reboots.h"
+#include "sched/shared/api/reboots.h"
 
 #include <string.h>
 

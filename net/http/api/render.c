@@ -6,7 +6,7 @@
 #include "core/base/must.h"
 #include "core/base/text.h"
 #include "net/http/api/value.h"
-#include "sched/api/column_reader.h"
+#include "sched/shared/api/column_reader.h"
 
 /* Returns NULL if `text` is not a number. */
 static json_t *parse_count(const char *text)

@@ -7,9 +7,9 @@
 #include "net/http/api/operations.h"
 #include "net/http/api/page.h"
 #include "net/http/api/value.h"
-#include "sched/api/record_columns.h"
-#include "sched/api/services.h"
-#include "sched/job/file/job_file.h"
+#include "sched/shared/api/record_columns.h"
+#include "sched/shared/api/services.h"
+#include "sched/shared/job/file/job_file.h"
 
 API_SCHEMA(stored_job_schema, NULL, NULL, FIELD("name", STRING, "Its name", .required = true),
 	   FIELD("updated_at", TIME, "When it was last stored", .required = true),

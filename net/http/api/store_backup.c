@@ -2,7 +2,7 @@
  * be taken back, so each file is checked before its first byte goes out (backup_appender.h). */
 #include "net/http/api/operations.h"
 #include "net/http/api/value.h"
-#include "sched/api/backup_appender.h"
+#include "sched/shared/api/backup_appender.h"
 
 /* A line has about 150 bytes. */
 #define FILE_LIST_MAX (256u << 20)

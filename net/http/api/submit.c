@@ -9,7 +9,7 @@
 #include "net/http/api/page.h"
 #include "net/http/api/services.h"
 #include "net/http/api/value.h"
-#include "sched/api/services.h"
+#include "sched/shared/api/services.h"
 
 struct submission {
 	struct job_extras extras;

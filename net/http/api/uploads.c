@@ -5,7 +5,7 @@
 #include "core/base/text.h"
 #include "net/http/api/call.h"
 #include "net/http/api/value.h"
-#include "sched/api/files.h"
+#include "sched/shared/api/files.h"
 
 /* A session is written as NODE.SERIAL. */
 #define SESSION_TEXT_MAX (ID_TEXT_LEN + 21u)

@@ -1,12 +1,12 @@
 /* Operations that show what jobs and workers use. */
-#include "sched/api/usage.h"
+#include "sched/shared/api/usage.h"
 
 #include "net/http/api/operations.h"
 #include "net/http/api/page.h"
 #include "net/http/api/value.h"
-#include "sched/api/activity_columns.h"
-#include "sched/job/arrays/array.h"
-#include "sched/job/records/attempt_history.h"
+#include "sched/shared/api/activity_columns.h"
+#include "sched/shared/job/arrays/array.h"
+#include "sched/shared/job/records/attempt_history.h"
 
 static API_SCHEMA(query_schema, NULL, &page_schema,
 		  FIELD("by", STRING, "What to group by: " USAGE_BY_RULE " (default: owner)",

@@ -8,7 +8,7 @@
 #include "core/base/suggest.h"
 #include "core/base/text.h"
 #include "net/http/api/value.h"
-#include "sched/job/spec/certified_label.h"
+#include "sched/shared/job/spec/certified_label.h"
 
 #define SUGGESTIONS_MAX 64u
 

@@ -1,5 +1,5 @@
 /* Operations on maintenance windows. */
-#include "sched/api/windows.h"
+#include "sched/shared/api/windows.h"
 
 #include <string.h>
 

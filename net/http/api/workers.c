@@ -1,14 +1,14 @@
 /* Operations on workers. */
-#include "sched/api/workers.h"
+#include "sched/shared/api/workers.h"
 
 #include "net/http/api/jobs.h"
 #include "net/http/api/operations.h"
 #include "net/http/api/page.h"
 #include "net/http/api/render.h"
 #include "net/http/api/value.h"
-#include "sched/api/drain_columns.h"
-#include "sched/api/worker_columns.h"
-#include "sched/proto/results/held_results.h"
+#include "sched/shared/api/drain_columns.h"
+#include "sched/shared/api/worker_columns.h"
+#include "sched/shared/proto/results/held_results.h"
 
 static const struct api_field worker_fields[] = {WORKER_COLUMNS(COLUMN_FIELD)};
 static const struct api_schema worker_schema = {"Worker", API_COLUMNS(worker_fields, &worker_view),

@@ -7,7 +7,7 @@
 #include "net/http/base/credentials.h"
 #include "net/http/builtin/builtin.h"
 #include "net/http/builtin/site.h"
-#include "sched/api/access.h"
+#include "sched/shared/api/access.h"
 
 /* The exchange's state during a login. */
 struct login {

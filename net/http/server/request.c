@@ -9,7 +9,7 @@
 #include "core/base/must.h"
 #include "core/os/clock.h"
 #include "core/os/fd.h"
-#include "sched/calendar/calendar.h"
+#include "sched/shared/calendar/calendar.h"
 
 /* libmicrohttpd uses a buffer of this size only for HTTP/1.0 clients, but always allocates it. */
 #define STREAM_BLOCK_SIZE 1024u

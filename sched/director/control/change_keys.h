@@ -4,12 +4,12 @@
  * request took effect, and one that lacks it knows that it did not. A request that changes nothing
  * stores no key. Handlers need not know of this: they only name the request in a commit action.
  *
- * The records are those of submissions (sched/job/spec/idempotency.h), and expire like them. */
+ * The records are those of submissions (sched/shared/job/spec/idempotency.h), and expire like them. */
 #pragma once
 
 #include "core/proto/rpc.h"
 #include "sched/director/model/pending_batch.h"
-#include "sched/job/spec/idempotency.h"
+#include "sched/shared/job/spec/idempotency.h"
 
 struct director;
 

@@ -6,7 +6,6 @@
 #include <stdint.h>
 
 #include "core/base/must.h"
-#include "sched/calendar/next_runs.h"
 #include "sched/director/control/module.h"
 #include "sched/director/director.h"
 #include "sched/director/model/job_index.h"
@@ -17,9 +16,10 @@
 #include "sched/director/model/window_table.h"
 #include "sched/director/model/worker_table.h"
 #include "sched/director/placement/planner.h"
-#include "sched/job/records/state_key.h"
-#include "sched/proto/messages/worker_protocol.h"
-#include "sched/state/kv.h"
+#include "sched/shared/calendar/next_runs.h"
+#include "sched/shared/job/records/state_key.h"
+#include "sched/shared/proto/messages/worker_protocol.h"
+#include "sched/shared/state/kv.h"
 
 struct director {
 	struct director_config config;

@@ -5,11 +5,11 @@
 #include <stdio.h>
 
 #include "core/base/must.h"
-#include "sched/api/jobs.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/reply_lists.h"
 #include "sched/director/control/role/read_fence.h"
 #include "sched/director/control/role/schema_upgrade.h"
+#include "sched/shared/api/jobs.h"
 
 static void reply_send(const struct reply_target *reply, uint8_t code, enum rpc_error_kind kind,
 		       struct bytes body, const char *reason, struct outbox *outbox)

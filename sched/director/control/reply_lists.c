@@ -6,8 +6,8 @@
 
 #include "core/base/request_table.h"
 #include "core/machine/respond.h"
-#include "sched/api/request_list.h"
 #include "sched/director/control/context.h"
+#include "sched/shared/api/request_list.h"
 
 #define LISTS_MAX WAITERS_MAX
 /* Of the answers in all lists. Above it, no list begins, and each keeps only one answer. */

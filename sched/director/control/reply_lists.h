@@ -1,4 +1,4 @@
-/* Collects the responses to the items of a list (sched/api/request_list.h) into one.
+/* Collects the responses to the items of a list (sched/shared/api/request_list.h) into one.
  *
  * Each item has a reply_target of its own, so handlers need not know of lists. The list is answered
  * once all its items are. */

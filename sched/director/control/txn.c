@@ -12,9 +12,9 @@
 #include "sched/director/control/results/output_terms.h"
 #include "sched/director/control/results/result_terms.h"
 #include "sched/director/model/audit.h"
-#include "sched/job/gang.h"
-#include "sched/job/records/codec.h"
-#include "sched/job/records/state_key.h"
+#include "sched/shared/job/gang.h"
+#include "sched/shared/job/records/codec.h"
+#include "sched/shared/job/records/state_key.h"
 
 #define BATCH_LINGER_US 10000u
 

@@ -12,8 +12,8 @@
 #include "sched/director/control/stamps.h"
 #include "sched/director/model/job_index.h"
 #include "sched/director/model/pending_batch.h"
-#include "sched/job/job.h"
-#include "sched/job/parallel_block.h"
+#include "sched/shared/job/job.h"
+#include "sched/shared/job/parallel_block.h"
 
 struct audit_record;
 struct director;

@@ -3,7 +3,7 @@
 
 #include <sys/param.h>
 
-#include "sched/job/launch.h"
+#include "sched/shared/job/launch.h"
 
 /* Above any machine's size, and low enough that the sum for a worker cannot overflow. */
 #define AMOUNT_MAX (UINT64_C(1) << 50)

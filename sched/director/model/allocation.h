@@ -4,8 +4,8 @@
 
 #include <sys/queue.h>
 
-#include "sched/job/spec/spec.h"
-#include "sched/proto/resources.h"
+#include "sched/shared/job/spec/spec.h"
+#include "sched/shared/proto/resources.h"
 
 /* What one attempt reserves besides its slot, and for how long. */
 struct job_size {

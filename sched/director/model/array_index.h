@@ -17,8 +17,8 @@
 
 #include "core/base/id.h"
 #include "core/base/id_map.h"
-#include "sched/auth/owner_shares.h"
-#include "sched/job/job.h"
+#include "sched/shared/auth/owner_shares.h"
+#include "sched/shared/job/job.h"
 
 struct job_entry;
 

@@ -13,8 +13,8 @@
 #include "core/base/err.h"
 #include "core/base/id.h"
 #include "core/base/limits.h"
-#include "sched/job/records/state_key.h"
-#include "sched/state/kv.h"
+#include "sched/shared/job/records/state_key.h"
+#include "sched/shared/state/kv.h"
 
 struct audit_record {
 	uint32_t uid;

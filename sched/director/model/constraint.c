@@ -2,7 +2,7 @@
 #include "sched/director/model/constraint.h"
 
 #include "core/base/limits.h"
-#include "sched/job/spec/certified_label.h"
+#include "sched/shared/job/spec/certified_label.h"
 
 void constraint_reader_init(struct constraint_reader *reader, struct bytes constraints)
 {

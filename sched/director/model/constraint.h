@@ -1,5 +1,5 @@
 /* Placement constraints: `name=value` and `name!=value` selectors (core/config/selector.h), and
- * tests of certified labels (sched/job/spec/certified_label.h), all of which must match. No constraint
+ * tests of certified labels (sched/shared/job/spec/certified_label.h), all of which must match. No constraint
  * matches a worker until gossip has delivered its node info. */
 #pragma once
 

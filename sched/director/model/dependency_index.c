@@ -6,7 +6,7 @@
 #include <stdlib.h>
 
 #include "core/base/must.h"
-#include "sched/proto/files/job_inputs.h"
+#include "sched/shared/proto/files/job_inputs.h"
 
 static_assert(offsetof(struct dependent, job) == 0, "id_compare reads the first field");
 static_assert(offsetof(struct prerequisite, job) == 0, "id_compare reads the first field");

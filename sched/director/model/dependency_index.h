@@ -12,9 +12,9 @@
 
 #include "core/base/bytes.h"
 #include "core/base/id.h"
-#include "sched/job/job.h"
-#include "sched/job/records/input_list.h"
-#include "sched/job/spec/dependency.h"
+#include "sched/shared/job/job.h"
+#include "sched/shared/job/records/input_list.h"
+#include "sched/shared/job/spec/dependency.h"
 
 struct dependency_edge {
 	struct dependent *dependent;
@@ -51,7 +51,7 @@ struct dependency_index {
 
 void dependency_index_init(struct dependency_index *index);
 void dependency_index_fini(struct dependency_index *index);
-/* Replace the job's dependencies (sched/job/spec/dependency.h) and mark it dirty. An empty list removes
+/* Replace the job's dependencies (sched/shared/job/spec/dependency.h) and mark it dirty. An empty list removes
  * the job. */
 void dependency_index_set(struct dependency_index *index, struct id job, struct bytes dependencies);
 /* The same with the job's inputs, for as long as it may run or be retried. */

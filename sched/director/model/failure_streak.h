@@ -6,7 +6,7 @@
 
 #include "core/base/id.h"
 #include "core/base/pack.h"
-#include "sched/auth/owner.h"
+#include "sched/shared/auth/owner.h"
 
 enum streak_state {
 	STREAK_COUNTING, /* the worker is not paused; in all other states it is */

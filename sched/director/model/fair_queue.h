@@ -25,7 +25,7 @@
 #include "sched/director/model/submitter_heap.h"
 #include "sched/director/model/turn.h"
 #include "sched/director/model/worker_table.h"
-#include "sched/proto/messages/job_authors.h"
+#include "sched/shared/proto/messages/job_authors.h"
 
 /* What a job needs from the workers that exist. That is its size, unless it is larger than all of
  * them: then it needs what the largest has, and runs there alone. */

@@ -1,4 +1,4 @@
-/* The workers that have refused the jobs of one site (sched/proto/exec/here.h), because they cannot run
+/* The workers that have refused the jobs of one site (sched/shared/proto/exec/here.h), because they cannot run
  * them in that directory as that user. It lasts while such jobs do, and a new director learns it again. */
 #pragma once
 

@@ -5,8 +5,8 @@
 #include <stdint.h>
 #include <sys/queue.h>
 
-#include "sched/auth/owner_shares.h"
-#include "sched/job/job_state.h"
+#include "sched/shared/auth/owner_shares.h"
+#include "sched/shared/job/job_state.h"
 
 enum history_class {
 	HISTORY_NONE,

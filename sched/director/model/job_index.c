@@ -14,11 +14,11 @@
 #include "sched/director/model/job_table.h"
 #include "sched/director/model/record_flow.h"
 #include "sched/director/model/worker_group.h"
-#include "sched/job/launch.h"
-#include "sched/job/parallel_steps.h"
-#include "sched/job/records/codec.h"
-#include "sched/job/records/result_sources.h"
-#include "sched/job/records/state_key.h"
+#include "sched/shared/job/launch.h"
+#include "sched/shared/job/parallel_steps.h"
+#include "sched/shared/job/records/codec.h"
+#include "sched/shared/job/records/result_sources.h"
+#include "sched/shared/job/records/state_key.h"
 
 /* Of a job's record and key, apart from its longer fields. */
 #define RECORD_BASE_SIZE 300u

@@ -32,10 +32,10 @@
 #include "sched/director/model/tailq.h"
 #include "sched/director/model/timer_heap.h"
 #include "sched/director/model/worker_table.h"
-#include "sched/job/job.h"
-#include "sched/state/kv.h"
+#include "sched/shared/job/job.h"
+#include "sched/shared/state/kv.h"
 
-struct parallel_step;  /* sched/job/parallel_steps.h */
+struct parallel_step;  /* sched/shared/job/parallel_steps.h */
 struct pending_submit; /* sched/director/model/pending_submit.h */
 
 /* What the job's own record says about its result files, once it has ended. */

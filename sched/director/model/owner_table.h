@@ -4,10 +4,10 @@
 
 #include <sys/queue.h>
 
-#include "sched/auth/owner_limits.h"
 #include "sched/director/model/allocation.h"
 #include "sched/director/model/failure_streak.h"
 #include "sched/director/model/fair_share.h"
+#include "sched/shared/auth/owner_limits.h"
 
 struct submitter; /* sched/director/model/fair_queue.h */
 

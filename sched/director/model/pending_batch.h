@@ -11,9 +11,9 @@
 
 #include "core/base/id.h"
 #include "core/machine/event.h"
-#include "sched/auth/principal.h"
-#include "sched/proto/messages/worker_protocol.h"
-#include "sched/state/batch.h"
+#include "sched/shared/auth/principal.h"
+#include "sched/shared/proto/messages/worker_protocol.h"
+#include "sched/shared/state/batch.h"
 
 /* See sched/director/control/change_keys.h. */
 struct change_key {

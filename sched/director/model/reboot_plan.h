@@ -10,7 +10,7 @@
  *     run there. */
 #pragma once
 
-#include "sched/job/records/worker_reboot.h"
+#include "sched/shared/job/records/worker_reboot.h"
 
 /* What the store needs of a node. */
 enum store_duty {

@@ -3,11 +3,11 @@
 
 #include <string.h>
 
-#include "sched/auth/owner.h"
 #include "sched/director/model/job_index.h"
-#include "sched/job/file/service.h"
-#include "sched/job/records/codec.h"
-#include "sched/job/records/state_key.h"
+#include "sched/shared/auth/owner.h"
+#include "sched/shared/job/file/service.h"
+#include "sched/shared/job/records/codec.h"
+#include "sched/shared/job/records/state_key.h"
 
 static struct job_author author_of(uint32_t uid, const char login[NAME_MAX_LEN + 1],
 				   const char account[NAME_MAX_LEN + 1])

@@ -1,7 +1,7 @@
-/* Finds the people who chose what a job runs. See sched/proto/messages/job_authors.h. */
+/* Finds the people who chose what a job runs. See sched/shared/proto/messages/job_authors.h. */
 #pragma once
 
-#include "sched/proto/messages/job_authors.h"
+#include "sched/shared/proto/messages/job_authors.h"
 
 struct job;
 struct job_index;

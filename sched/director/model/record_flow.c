@@ -5,9 +5,9 @@
 
 #include "sched/director/model/record_authors.h"
 #include "sched/director/model/worker_group.h"
-#include "sched/job/records/codec.h"
-#include "sched/job/spec/idempotency.h"
-#include "sched/proto/exec/here.h"
+#include "sched/shared/job/records/codec.h"
+#include "sched/shared/job/spec/idempotency.h"
+#include "sched/shared/proto/exec/here.h"
 
 /* A job that has started must be able to end: until then, nobody can fetch or delete the results of
  * its earlier attempts and steps. An element's steps were admitted with the element. */

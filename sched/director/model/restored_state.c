@@ -1,11 +1,11 @@
 /* Adjustments to the map from a backup. */
 #include "sched/director/model/restored_state.h"
 
-#include "sched/auth/records.h"
-#include "sched/job/parallel_steps.h"
-#include "sched/job/records/codec.h"
-#include "sched/job/records/state_key.h"
-#include "sched/state/schema_version.h"
+#include "sched/shared/auth/records.h"
+#include "sched/shared/job/parallel_steps.h"
+#include "sched/shared/job/records/codec.h"
+#include "sched/shared/job/records/state_key.h"
+#include "sched/shared/state/schema_version.h"
 
 /* If the agent that was assigned an attempt does not have it, a director concludes that the
  * assignment never arrived, and repeats it. After a restore, the attempt may instead have ended

@@ -9,7 +9,7 @@
 #include "core/base/state_table.h"
 #include "core/base/text.h"
 #include "core/machine/log_event.h"
-#include "sched/job/records/state_key.h"
+#include "sched/shared/job/records/state_key.h"
 
 /* A gap without a director that is shorter than this is taken for a hand-over. */
 #define HANDOVER_GRACE_US UINT64_C(100000)

@@ -23,9 +23,9 @@
 
 #include "core/machine/outbox.h"
 #include "core/proto/rpc.h"
-#include "sched/api/role.h"
 #include "sched/director/model/role_codec.h"
-#include "sched/state/kv.h"
+#include "sched/shared/api/role.h"
+#include "sched/shared/state/kv.h"
 #include "sched/store/store.h"
 
 bool role_can_transition(enum role_state from, enum role_state to);

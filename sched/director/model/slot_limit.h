@@ -8,8 +8,8 @@
 #pragma once
 
 #include "core/base/id.h"
-#include "sched/auth/owner.h"
 #include "sched/director/model/allocation.h"
+#include "sched/shared/auth/owner.h"
 
 #define LIMITED_OWNERS_MAX 8u
 

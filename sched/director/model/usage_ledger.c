@@ -4,7 +4,7 @@
 #include "core/base/bytes_ops.h"
 #include "core/base/codec.h"
 #include "core/base/must.h"
-#include "sched/job/records/state_key.h"
+#include "sched/shared/job/records/state_key.h"
 
 /* A listing reads all rows in one turn, so the limits also bound the time that it takes. */
 static const struct usage_counts default_limits = {

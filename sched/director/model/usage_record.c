@@ -5,8 +5,8 @@
 
 #include "core/base/codec.h"
 #include "core/base/must.h"
-#include "sched/calendar/civil.h"
-#include "sched/job/records/state_key.h"
+#include "sched/shared/calendar/civil.h"
+#include "sched/shared/job/records/state_key.h"
 
 CODEC_TABLE(usage_row, usage_row,
 	    FIELD_ENUM(tier, USAGE_JOURNAL),

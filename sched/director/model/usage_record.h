@@ -7,8 +7,8 @@
 
 #include "core/base/id.h"
 #include "core/base/limits.h"
-#include "sched/auth/owner.h"
-#include "sched/state/kv.h"
+#include "sched/shared/auth/owner.h"
+#include "sched/shared/state/kv.h"
 
 #define USAGE_DAY_MS       UINT64_C(86400000)
 #define USAGE_ROW_SIZE_MAX 256u

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 
 #include "core/base/must.h"
-#include "sched/api/jobs.h"
+#include "sched/shared/api/jobs.h"
 
 void waiters_init(struct waiters *w)
 {

@@ -1,8 +1,8 @@
 /* The maintenance windows in memory, and the workers that each is for. */
 #pragma once
 
-#include "sched/api/windows.h"
 #include "sched/director/model/worker_table.h"
+#include "sched/shared/api/windows.h"
 
 struct run_estimates;
 

@@ -1,6 +1,6 @@
 /* Worker groups in memory: members, round-robin position and number of active jobs.
  *
- * An operator defines a group with a record (sched/api/groups.h) that either lists its workers or
+ * An operator defines a group with a record (sched/shared/api/groups.h) that either lists its workers or
  * selects them by constraints. The group `all` always exists and contains every worker.
  *
  * Invariant: any other group exists exactly while it has a record or a job refers to it. */
@@ -11,8 +11,8 @@
 #include "core/base/bytes.h"
 #include "core/base/id.h"
 #include "core/base/limits.h"
-#include "sched/api/groups.h"
 #include "sched/director/model/worker_table.h"
+#include "sched/shared/api/groups.h"
 
 struct group_member {
 	struct worker_entry *worker;

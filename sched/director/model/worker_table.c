@@ -15,9 +15,9 @@
 #include "core/base/text.h"
 #include "core/config/selector.h"
 #include "core/proto/release.h"
-#include "sched/auth/certified_record.h"
 #include "sched/director/model/tailq.h"
 #include "sched/director/model/worker_group.h"
+#include "sched/shared/auth/certified_record.h"
 
 #define LEASE_MARGIN_US 200000u
 

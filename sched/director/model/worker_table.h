@@ -19,13 +19,13 @@
 #include "core/machine/event.h"
 #include "core/machine/notification.h"
 #include "core/proto/node_info.h"
-#include "sched/api/workers.h"
-#include "sched/auth/owner.h"
 #include "sched/director/model/allocation.h"
-#include "sched/job/records/worker_reboot.h"
-#include "sched/job/records/worker_record.h"
-#include "sched/proto/messages/worker_protocol.h"
-#include "sched/state/kv.h"
+#include "sched/shared/api/workers.h"
+#include "sched/shared/auth/owner.h"
+#include "sched/shared/job/records/worker_reboot.h"
+#include "sched/shared/job/records/worker_record.h"
+#include "sched/shared/proto/messages/worker_protocol.h"
+#include "sched/shared/state/kv.h"
 
 #define PREASSIGNED_MAX        16u /* per worker */
 
@@ -185,7 +185,7 @@ struct worker_entry {
 	bool powered_off; /* an admin has told this director so, and it has not attached since */
 	uint64_t source_until_us;           /* a result that only it has is needed */
 	uint64_t uncopied_until_us;         /* likewise, and its copy has failed */
-	uint64_t move_round;                /* see sched/proto/results/result_moves.h */
+	uint64_t move_round;                /* see sched/shared/proto/results/result_moves.h */
 	uint64_t leave_round;               /* see struct worker_admin_request */
 	bool has_sole_files;                /* see holders_mark_workers() */
 	uint64_t lease_requested_us;        /* by the worker's clock */

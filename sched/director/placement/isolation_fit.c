@@ -1,4 +1,4 @@
-/* Applies the rule of sched/proto/messages/job_authors.h to a flow. */
+/* Applies the rule of sched/shared/proto/messages/job_authors.h to a flow. */
 #include "sched/director/placement/isolation_fit.h"
 
 #include <stdio.h>

@@ -1,4 +1,4 @@
-/* A flow as it is on a given number of nodes (sched/job/spec/layouts.h). The timeline sees only such fixed
+/* A flow as it is on a given number of nodes (sched/shared/job/spec/layouts.h). The timeline sees only such fixed
  * layouts. In the snapshot, a flow has its fewest nodes. */
 #pragma once
 

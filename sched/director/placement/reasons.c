@@ -13,7 +13,7 @@
 #include "sched/director/placement/placement.h"
 #include "sched/director/placement/result_room.h"
 #include "sched/director/placement/window_fit.h"
-#include "sched/state/schema_version.h"
+#include "sched/shared/state/schema_version.h"
 
 struct reason_buffer {
 	char *out; /* PLACEMENT_REASON_MAX bytes; longer text is truncated */

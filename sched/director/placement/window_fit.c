@@ -7,7 +7,7 @@
 #include "core/base/text.h"
 #include "sched/director/model/run_estimate.h"
 #include "sched/director/placement/profile.h"
-#include "sched/proto/wait_cause.h"
+#include "sched/shared/proto/wait_cause.h"
 
 static void note_running_job(const struct plan_request *request, const struct job_entry *entry)
 {

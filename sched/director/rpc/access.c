@@ -2,14 +2,14 @@
 #include <stdlib.h>
 
 #include "core/base/grow.h"
-#include "sched/api/access.h"
-#include "sched/api/record_columns.h"
-#include "sched/auth/account_records.h"
-#include "sched/auth/login_users.h"
 #include "sched/director/control/access/authorize.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/job_lookup.h"
 #include "sched/director/rpc/handlers.h"
+#include "sched/shared/api/access.h"
+#include "sched/shared/api/record_columns.h"
+#include "sched/shared/auth/account_records.h"
+#include "sched/shared/auth/login_users.h"
 
 struct token_list {
 	struct token_record *items;

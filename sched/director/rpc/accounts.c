@@ -1,5 +1,5 @@
 /* Request handlers for links to Unix accounts, and for login nodes. */
-#include "sched/api/accounts.h"
+#include "sched/shared/api/accounts.h"
 
 #include <stdio.h>
 

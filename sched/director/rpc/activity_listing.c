@@ -4,8 +4,6 @@
 #include <sys/param.h>
 
 #include "core/base/minmax.h"
-#include "sched/api/activity_columns.h"
-#include "sched/auth/owner.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/queue/reservations.h"
 #include "sched/director/control/reply.h"
@@ -14,6 +12,8 @@
 #include "sched/director/rpc/job_attempts.h"
 #include "sched/director/rpc/job_rows.h"
 #include "sched/director/rpc/paging.h"
+#include "sched/shared/api/activity_columns.h"
+#include "sched/shared/auth/owner.h"
 
 /* The work for one page, in index entries examined. Reading a record costs more, and more again if
  * it is large. */

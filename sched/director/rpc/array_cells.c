@@ -6,9 +6,9 @@
 
 #include "core/base/grow.h"
 #include "core/base/u32_order.h"
-#include "sched/api/job_columns.h"
 #include "sched/director/control/context.h"
-#include "sched/job/arrays/columns.h"
+#include "sched/shared/api/job_columns.h"
+#include "sched/shared/job/arrays/columns.h"
 
 struct listing_cell array_cells_text(struct buffer *scratch, const struct director *d,
 				     const struct job_entry *entry, const struct job *job,

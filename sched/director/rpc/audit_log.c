@@ -2,13 +2,13 @@
 #include <stdlib.h>
 
 #include "core/base/grow.h"
-#include "sched/api/audit.h"
-#include "sched/api/record_columns.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/reply.h"
 #include "sched/director/model/audit.h"
 #include "sched/director/rpc/handlers.h"
 #include "sched/director/rpc/paging.h"
+#include "sched/shared/api/audit.h"
+#include "sched/shared/api/record_columns.h"
 
 struct stored_record {
 	uint64_t position;

@@ -2,7 +2,6 @@
 #include <string.h>
 
 #include "core/base/clock_step.h"
-#include "sched/api/calendar.h"
 #include "sched/director/control/access/authorize.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/limits/limit_checks.h"
@@ -15,7 +14,8 @@
 #include "sched/director/control/services/calendar_runner.h"
 #include "sched/director/control/services/service_records.h"
 #include "sched/director/rpc/handlers.h"
-#include "sched/job/records/state_key.h"
+#include "sched/shared/api/calendar.h"
+#include "sched/shared/job/records/state_key.h"
 
 void rpc_calendar_not_found(struct director *d, const char *name, const struct reply_target *reply)
 {

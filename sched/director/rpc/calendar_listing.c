@@ -1,11 +1,6 @@
 /* The listings of calendar entries. */
 #include <inttypes.h>
 
-#include "sched/api/calendar.h"
-#include "sched/api/record_columns.h"
-#include "sched/auth/owner.h"
-#include "sched/auth/redact.h"
-#include "sched/calendar/civil.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/reply.h"
 #include "sched/director/control/services/calendar_failures.h"
@@ -13,6 +8,11 @@
 #include "sched/director/control/workers/launch_tickets.h"
 #include "sched/director/rpc/handlers.h"
 #include "sched/director/rpc/paging.h"
+#include "sched/shared/api/calendar.h"
+#include "sched/shared/api/record_columns.h"
+#include "sched/shared/auth/owner.h"
+#include "sched/shared/auth/redact.h"
+#include "sched/shared/calendar/civil.h"
 
 /* For example `2026-12-18 02:30:00 +0100`. */
 static struct listing_cell local_time_cell(struct buffer *scratch, int64_t unix_s,

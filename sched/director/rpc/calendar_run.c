@@ -1,7 +1,6 @@
 /* Request handler that runs a calendar entry outside its schedule. */
 #include <stdio.h>
 
-#include "sched/api/services.h"
 #include "sched/director/control/access/authorize.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/reply.h"
@@ -9,8 +8,9 @@
 #include "sched/director/control/services/calendar_records.h"
 #include "sched/director/control/services/calendar_runner.h"
 #include "sched/director/rpc/submit.h"
-#include "sched/job/spec/always_spec.h"
-#include "sched/job/spec/idempotency.h"
+#include "sched/shared/api/services.h"
+#include "sched/shared/job/spec/always_spec.h"
+#include "sched/shared/job/spec/idempotency.h"
 
 static void submit_run(struct director *d, struct next_run *item,
 		       const struct service_submit_request *args, const struct reply_target *reply)

@@ -4,9 +4,6 @@
 #include <stdio.h>
 
 #include "core/proto/rpc.h"
-#include "sched/api/request_list.h"
-#include "sched/auth/owner.h"
-#include "sched/auth/token_check.h"
 #include "sched/director/control/access/access_records.h"
 #include "sched/director/control/access/accounts.h"
 #include "sched/director/control/arrays/element_cost.h"
@@ -18,6 +15,9 @@
 #include "sched/director/control/txn.h"
 #include "sched/director/rpc/handlers.h"
 #include "sched/director/rpc/repetitions.h"
+#include "sched/shared/api/request_list.h"
+#include "sched/shared/auth/owner.h"
+#include "sched/shared/auth/token_check.h"
 
 /* Bounds the time that a list spends on finding jobs, to some tens of milliseconds. */
 #define LIST_SEARCH_MAX 4000000u

@@ -3,12 +3,12 @@
 #include <string.h>
 
 #include "core/base/grow.h"
-#include "sched/api/drain_columns.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/reply.h"
 #include "sched/director/control/workers/drains.h"
 #include "sched/director/rpc/handlers.h"
 #include "sched/director/rpc/paging.h"
+#include "sched/shared/api/drain_columns.h"
 
 /* A whole id would not fit into a cursor. */
 #define ID_BYTES_IN_KEY 8u

@@ -4,13 +4,13 @@
 #include <string.h>
 
 #include "core/base/must.h"
-#include "sched/api/role.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/reply.h"
 #include "sched/director/control/role/failover.h"
 #include "sched/director/control/role/standbys.h"
 #include "sched/director/control/txn.h"
 #include "sched/director/model/role_codec.h"
+#include "sched/shared/api/role.h"
 
 /* Returns an error message if the cluster would not survive the drill or the result would be
  * ambiguous, otherwise NULL. */

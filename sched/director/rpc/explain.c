@@ -7,8 +7,6 @@
 
 #include "core/base/text.h"
 #include "core/proto/listing_query.h"
-#include "sched/api/jobs.h"
-#include "sched/api/worker_columns.h"
 #include "sched/director/control/access/authorize.h"
 #include "sched/director/control/access/certified_labels.h"
 #include "sched/director/control/context.h"
@@ -30,8 +28,10 @@
 #include "sched/director/rpc/submit_inputs.h"
 #include "sched/director/rpc/submit_replacement.h"
 #include "sched/director/rpc/worker_listing.h"
-#include "sched/job/failure_text.h"
-#include "sched/job/launch.h"
+#include "sched/shared/api/jobs.h"
+#include "sched/shared/api/worker_columns.h"
+#include "sched/shared/job/failure_text.h"
+#include "sched/shared/job/launch.h"
 
 /* Room to name one parallel step with its worker, and to count the rest. */
 #define STEP_TEXT_MAX (STEP_LABEL_MAX + NAME_MAX_LEN + 64u)

@@ -1,8 +1,6 @@
 /* The listings of worker groups. */
 #include <inttypes.h>
 
-#include "sched/api/groups.h"
-#include "sched/api/worker_columns.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/reply.h"
 #include "sched/director/control/role/failover.h"
@@ -10,6 +8,8 @@
 #include "sched/director/placement/demand.h"
 #include "sched/director/rpc/handlers.h"
 #include "sched/director/rpc/paging.h"
+#include "sched/shared/api/groups.h"
+#include "sched/shared/api/worker_columns.h"
 
 /* Returns the number of members. `u` then yields the name and the priority of each. */
 static uint32_t read_members(const struct group_record *record, struct unpack *u)

@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "core/base/text.h"
-#include "sched/api/groups.h"
 #include "sched/director/control/access/certified_labels.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/reply.h"
@@ -13,8 +12,9 @@
 #include "sched/director/control/workers/group_records.h"
 #include "sched/director/rpc/handlers.h"
 #include "sched/director/rpc/worker_listing.h"
-#include "sched/job/records/state_key.h"
-#include "sched/job/spec/certified_label.h"
+#include "sched/shared/api/groups.h"
+#include "sched/shared/job/records/state_key.h"
+#include "sched/shared/job/spec/certified_label.h"
 
 /* Write the group's record, or delete it if `record` is empty. Responds after the commit. */
 static void stage_change(struct director *d, const char *name, struct bytes record,

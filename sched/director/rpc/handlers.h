@@ -67,7 +67,7 @@ rpc_handler rpc_handle_job_explain;
 /* RPC_WORKERS, ordered by id. */
 rpc_handler rpc_list_workers;
 rpc_handler rpc_list_worker_load;
-/* RPC_ACTIVITY: see sched/api/activity_columns.h. */
+/* RPC_ACTIVITY: see sched/shared/api/activity_columns.h. */
 rpc_handler rpc_list_activity;
 /* RPC_DRAINS, ordered by name. */
 rpc_handler rpc_list_drains;

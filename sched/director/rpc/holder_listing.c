@@ -1,11 +1,11 @@
 /* Lists the jobs with `always`. It shows committed records, so a fence in it is never given again. */
-#include "sched/api/holders.h"
-#include "sched/auth/account_records.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/always_jobs.h"
 #include "sched/director/control/reply.h"
 #include "sched/director/control/txn.h"
 #include "sched/director/rpc/handlers.h"
+#include "sched/shared/api/holders.h"
+#include "sched/shared/auth/account_records.h"
 
 /* A frame has room for this many rows. Only `witan status` asks for all names, and it shows a few. */
 #define ROWS_MAX 1024u

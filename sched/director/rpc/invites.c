@@ -2,8 +2,6 @@
 #include <stdio.h>
 
 #include "core/base/text.h"
-#include "sched/api/invites.h"
-#include "sched/api/record_columns.h"
 #include "sched/director/control/access/access_records.h"
 #include "sched/director/control/access/certified_labels.h"
 #include "sched/director/control/access/invites.h"
@@ -13,6 +11,8 @@
 #include "sched/director/control/role/failover.h"
 #include "sched/director/control/txn.h"
 #include "sched/director/rpc/handlers.h"
+#include "sched/shared/api/invites.h"
+#include "sched/shared/api/record_columns.h"
 
 /* At the limit, delete the oldest invite that has ended. Returns false if there is none. */
 static bool make_room(struct director *d)

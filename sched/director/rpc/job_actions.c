@@ -7,7 +7,6 @@
 
 #include "core/base/must.h"
 #include "core/base/text.h"
-#include "sched/api/jobs.h"
 #include "sched/director/control/access/authorize.h"
 #include "sched/director/control/arrays/arrays.h"
 #include "sched/director/control/context.h"
@@ -24,7 +23,8 @@
 #include "sched/director/control/workers/worker_command.h"
 #include "sched/director/rpc/job_change.h"
 #include "sched/director/rpc/job_set.h"
-#include "sched/job/gang.h"
+#include "sched/shared/api/jobs.h"
+#include "sched/shared/job/gang.h"
 
 static void commit_with_warning(struct director *d, const struct job_entry *entry,
 				const struct job *job, const char *action, const char *warning,

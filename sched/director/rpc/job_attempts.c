@@ -4,12 +4,12 @@
 #include <stdio.h>
 
 #include "core/base/minmax.h"
-#include "sched/api/usage.h"
 #include "sched/director/control/context.h"
 #include "sched/director/rpc/job_rows.h"
-#include "sched/job/cause_rules.h"
-#include "sched/job/end_cause.h"
-#include "sched/job/parallel_steps.h"
+#include "sched/shared/api/usage.h"
+#include "sched/shared/job/cause_rules.h"
+#include "sched/shared/job/end_cause.h"
+#include "sched/shared/job/parallel_steps.h"
 
 #define NOTE_PREFIX "but the job failed: "
 

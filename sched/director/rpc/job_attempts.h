@@ -3,7 +3,7 @@
 
 #include "core/proto/column.h"
 #include "sched/director/model/job_index.h"
-#include "sched/job/records/attempt_history.h"
+#include "sched/shared/job/records/attempt_history.h"
 
 struct director;
 

@@ -4,8 +4,8 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "sched/job/spec/attribute.h"
-#include "sched/job/spec/dependency.h"
+#include "sched/shared/job/spec/attribute.h"
+#include "sched/shared/job/spec/dependency.h"
 
 /* Lists are shortened, so that a listing of the largest job fits a frame. */
 #define SHOWN_MAX 1024u

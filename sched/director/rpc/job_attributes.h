@@ -3,7 +3,7 @@
 #pragma once
 
 #include "core/proto/column.h"
-#include "sched/job/job.h"
+#include "sched/shared/job/job.h"
 
 /* A list of `name=value`. What each step has for itself is the current step's. */
 struct listing_cell job_attributes_cell(struct buffer *scratch, const struct job *job,

@@ -3,7 +3,7 @@
 
 #include "sched/director/model/job_index.h"
 #include "sched/director/model/pending_batch.h"
-#include "sched/job/job.h"
+#include "sched/shared/job/job.h"
 
 struct director;
 

@@ -3,12 +3,12 @@
 
 #include "core/base/minmax.h"
 #include "core/base/must.h"
-#include "sched/auth/owner.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/event_log.h"
 #include "sched/director/control/reply.h"
 #include "sched/director/rpc/handlers.h"
-#include "sched/job/records/state_key.h"
+#include "sched/shared/auth/owner.h"
+#include "sched/shared/job/records/state_key.h"
 
 static void add_gap(const struct director *d, struct job_event_cursor cursor, const char *reason,
 		    struct buffer *events)

@@ -11,7 +11,7 @@
 #include "sched/director/control/results/result_retention.h"
 #include "sched/director/rpc/job_rows.h"
 #include "sched/director/rpc/paging.h"
-#include "sched/job/records/job_number.h"
+#include "sched/shared/job/records/job_number.h"
 
 #define OWNER_COST     2u
 #define BYTES_PER_COST 256u

@@ -2,9 +2,9 @@
 #pragma once
 
 #include "core/proto/listing_page.h"
-#include "sched/api/jobs.h"
 #include "sched/director/control/arrays/elements.h"
 #include "sched/director/model/job_index.h"
+#include "sched/shared/api/jobs.h"
 
 /* For reading a record. A large one costs more. */
 #define JOB_FILTER_RECORD_COST 8u

@@ -4,11 +4,11 @@
 
 #include "core/base/minmax.h"
 #include "core/base/text.h"
-#include "sched/api/job_names.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/job_names.h"
 #include "sched/director/control/txn.h"
 #include "sched/director/rpc/handlers.h"
+#include "sched/shared/api/job_names.h"
 
 /* One way to read a word: `model.3` may be a name, or an element of the array `model`. */
 struct reading {

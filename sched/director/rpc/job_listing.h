@@ -2,8 +2,8 @@
 #pragma once
 
 #include "core/proto/listing_page.h"
-#include "sched/api/jobs.h"
 #include "sched/director/model/job_index.h"
+#include "sched/shared/api/jobs.h"
 
 struct director;
 struct reply_target;

@@ -20,10 +20,10 @@
 #include "sched/director/control/reply.h"
 #include "sched/director/control/results/job_directories.h"
 #include "sched/director/rpc/submit.h"
-#include "sched/job/launch.h"
-#include "sched/job/spec/certified_label.h"
-#include "sched/job/spec/idempotency.h"
-#include "sched/proto/exec/reserved_variables.h"
+#include "sched/shared/job/launch.h"
+#include "sched/shared/job/spec/certified_label.h"
+#include "sched/shared/job/spec/idempotency.h"
+#include "sched/shared/proto/exec/reserved_variables.h"
 
 #define ERROR_NO_DIRECTORY                                                                         \
 	"the job has left no directory; one stays only if it has missed a --download path (the "   \

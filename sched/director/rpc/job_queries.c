@@ -1,7 +1,5 @@
 /* Request handlers that list, show and wait for jobs. */
 #include "core/base/must.h"
-#include "sched/api/job_columns.h"
-#include "sched/api/jobs.h"
 #include "sched/director/control/arrays/element_cost.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/job_lookup.h"
@@ -13,6 +11,8 @@
 #include "sched/director/rpc/job_listing.h"
 #include "sched/director/rpc/job_rows.h"
 #include "sched/director/rpc/paging.h"
+#include "sched/shared/api/job_columns.h"
+#include "sched/shared/api/jobs.h"
 
 /* The elements of a table are told apart by their values. The page must be empty. */
 static void show_values(const struct director *d, struct listing_page *page,

@@ -5,7 +5,7 @@
  *
  * Success is final, because dependents and fetched results rely on it. So a job that has succeeded is
  * submitted again as a new one. */
-#include "sched/api/job_rerun.h"
+#include "sched/shared/api/job_rerun.h"
 
 #include <string.h>
 
@@ -22,8 +22,8 @@
 #include "sched/director/rpc/job_actions.h"
 #include "sched/director/rpc/key_scope.h"
 #include "sched/director/rpc/submit.h"
-#include "sched/job/arrays/row_files.h"
-#include "sched/job/spec/idempotency.h"
+#include "sched/shared/job/arrays/row_files.h"
+#include "sched/shared/job/spec/idempotency.h"
 
 /* New files are new code, which runs with the job's account and secrets. So only a caller who could
  * have submitted the same job may replace them. */

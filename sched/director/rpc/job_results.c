@@ -1,5 +1,4 @@
 /* Tells a client where to read a job's result files, and lets it confirm or delete them. */
-#include "sched/api/files.h"
 #include "sched/director/control/access/authorize.h"
 #include "sched/director/control/arrays/array_readers.h"
 #include "sched/director/control/context.h"
@@ -14,7 +13,8 @@
 #include "sched/director/control/role/failover.h"
 #include "sched/director/control/role/schema_upgrade.h"
 #include "sched/director/rpc/handlers.h"
-#include "sched/job/records/result_copy.h"
+#include "sched/shared/api/files.h"
+#include "sched/shared/job/records/result_copy.h"
 
 /* Indexes examined for one page, which bounds the time that it takes. */
 #define INDEXES_PER_PAGE 2048u

@@ -1,12 +1,10 @@
-/* The getters of the columns in sched/api/job_columns.h. */
+/* The getters of the columns in sched/shared/api/job_columns.h. */
 #include "sched/director/rpc/job_rows.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 
 #include "core/base/must.h"
-#include "sched/api/job_columns.h"
-#include "sched/auth/owner.h"
 #include "sched/director/control/arrays/arrays.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/job_numbers.h"
@@ -23,11 +21,13 @@
 #include "sched/director/rpc/array_cells.h"
 #include "sched/director/rpc/job_actions.h"
 #include "sched/director/rpc/job_attributes.h"
-#include "sched/job/arrays/row_files.h"
-#include "sched/job/end_cause.h"
-#include "sched/job/failure_text.h"
-#include "sched/job/parallel_steps.h"
-#include "sched/job/spec/attribute.h"
+#include "sched/shared/api/job_columns.h"
+#include "sched/shared/auth/owner.h"
+#include "sched/shared/job/arrays/row_files.h"
+#include "sched/shared/job/end_cause.h"
+#include "sched/shared/job/failure_text.h"
+#include "sched/shared/job/parallel_steps.h"
+#include "sched/shared/job/spec/attribute.h"
 
 /* Bytes of the command that stand in for a name, in a listing without JSON columns. */
 #define COMMAND_SHORT 24u

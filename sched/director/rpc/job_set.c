@@ -14,8 +14,8 @@
 #include "sched/director/control/reply.h"
 #include "sched/director/control/workers/windows.h"
 #include "sched/director/rpc/job_change.h"
-#include "sched/job/launch.h"
-#include "sched/job/records/codec.h"
+#include "sched/shared/job/launch.h"
+#include "sched/shared/job/records/codec.h"
 
 /* Why the running attempt of `step` cannot take the new timeout, or NULL. */
 static const char *check_attempt_timeout(const struct job_entry *step, const struct job_spec *old,

@@ -1,9 +1,9 @@
 /* `witan job set`: changing the priority, timeout or max_parallel of a job. */
 #pragma once
 
-#include "sched/api/jobs.h"
 #include "sched/director/model/job_index.h"
 #include "sched/director/model/pending_batch.h"
+#include "sched/shared/api/jobs.h"
 
 struct director;
 

@@ -1,7 +1,7 @@
 /* Lists the job time series and the cluster's capacity. */
-#include "sched/api/worker_columns.h"
 #include "sched/director/control/context.h"
 #include "sched/director/rpc/handlers.h"
+#include "sched/shared/api/worker_columns.h"
 
 struct stats_row {
 	uint64_t start_us;

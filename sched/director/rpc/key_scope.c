@@ -4,11 +4,11 @@
 #include <endian.h>
 
 #include "core/base/bytes_ops.h"
-#include "sched/auth/account_records.h"
-#include "sched/auth/owner.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/txn.h"
-#include "sched/job/spec/idempotency.h"
+#include "sched/shared/auth/account_records.h"
+#include "sched/shared/auth/owner.h"
+#include "sched/shared/job/spec/idempotency.h"
 
 /* Between the delays of two requests that had the same `--at +DURATION`. */
 #define DELAY_DIFFERENCE_MAX_US INT64_C(60000000)

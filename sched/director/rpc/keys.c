@@ -2,8 +2,6 @@
 #include <stdio.h>
 
 #include "core/proto/credentials.h"
-#include "sched/api/keys.h"
-#include "sched/api/record_columns.h"
 #include "sched/director/control/access/key_rotation.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/reply.h"
@@ -12,6 +10,8 @@
 #include "sched/director/control/txn.h"
 #include "sched/director/control/workers/announce.h"
 #include "sched/director/rpc/handlers.h"
+#include "sched/shared/api/keys.h"
+#include "sched/shared/api/record_columns.h"
 
 /* --- The listing --- */
 

@@ -2,7 +2,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "sched/api/limits.h"
 #include "sched/director/control/access/access_records.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/limits/limit_records.h"
@@ -10,6 +9,7 @@
 #include "sched/director/control/txn.h"
 #include "sched/director/rpc/handlers.h"
 #include "sched/director/rpc/paging.h"
+#include "sched/shared/api/limits.h"
 
 #define LIMIT_RECORDS_MAX 100000u
 #define LIMITS_TEXT_SIZE  1024u

@@ -1,9 +1,9 @@
 /* What the handlers of paged listings share. */
 #include "sched/director/rpc/paging.h"
 
-#include "sched/auth/owner.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/reply.h"
+#include "sched/shared/auth/owner.h"
 
 bool rpc_page_begin(struct director *d, struct listing_page *page,
 		    const struct rpc_request *request, const struct column_view *view,

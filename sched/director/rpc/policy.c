@@ -1,5 +1,5 @@
 /* The request handler for changes of the cluster's policy. */
-#include "sched/api/policy.h"
+#include "sched/shared/api/policy.h"
 
 #include "sched/director/control/context.h"
 #include "sched/director/control/reply.h"

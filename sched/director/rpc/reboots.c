@@ -1,5 +1,5 @@
 /* Request handlers for rolling reboots. */
-#include "sched/api/reboots.h"
+#include "sched/shared/api/reboots.h"
 
 #include <stdio.h>
 #include <stdlib.h>

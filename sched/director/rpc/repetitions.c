@@ -1,13 +1,13 @@
 /* A repetition gets a success with the first one's warning, unless its method has a response of its own. */
 #include "sched/director/rpc/repetitions.h"
 
-#include "sched/api/role.h"
 #include "sched/director/control/change_keys.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/reply.h"
 #include "sched/director/control/role/failover.h"
 #include "sched/director/model/role_codec.h"
 #include "sched/director/rpc/workers.h"
+#include "sched/shared/api/role.h"
 
 /* The key commits before the role moves, so it proves only that the handover began. */
 static void answer_switchover(struct director *d, const struct idempotency_record *first,

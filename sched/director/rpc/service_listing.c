@@ -1,12 +1,12 @@
 /* The service listing. */
-#include "sched/api/record_columns.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/reply.h"
 #include "sched/director/rpc/handlers.h"
 #include "sched/director/rpc/paging.h"
-#include "sched/job/file/job_file.h"
-#include "sched/job/file/service.h"
-#include "sched/job/records/state_key.h"
+#include "sched/shared/api/record_columns.h"
+#include "sched/shared/job/file/job_file.h"
+#include "sched/shared/job/file/service.h"
+#include "sched/shared/job/records/state_key.h"
 
 struct service_row {
 	struct bytes name;

@@ -4,8 +4,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "sched/api/services.h"
-#include "sched/auth/redact.h"
 #include "sched/director/control/access/authorize.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/admission.h"
@@ -17,10 +15,12 @@
 #include "sched/director/control/services/service_records.h"
 #include "sched/director/rpc/handlers.h"
 #include "sched/director/rpc/submit.h"
-#include "sched/job/file/service.h"
-#include "sched/job/records/state_key.h"
-#include "sched/job/spec/always_spec.h"
-#include "sched/job/spec/idempotency.h"
+#include "sched/shared/api/services.h"
+#include "sched/shared/auth/redact.h"
+#include "sched/shared/job/file/service.h"
+#include "sched/shared/job/records/state_key.h"
+#include "sched/shared/job/spec/always_spec.h"
+#include "sched/shared/job/spec/idempotency.h"
 
 #define SERVICE_ERROR_MAX (JOB_FILE_ERROR_MAX + NAME_MAX_LEN + 64u)
 

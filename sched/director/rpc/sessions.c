@@ -6,8 +6,8 @@
 #include "sched/director/control/context.h"
 #include "sched/director/control/workers/worker_command.h"
 #include "sched/director/rpc/handlers.h"
-#include "sched/job/launch.h"
-#include "sched/proto/messages/session_protocol.h"
+#include "sched/shared/job/launch.h"
+#include "sched/shared/proto/messages/session_protocol.h"
 
 /* Returns false, having responded, unless the attempt's worker can start a session now. */
 static bool check_worker(struct director *d, const struct job_entry *entry,

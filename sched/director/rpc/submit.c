@@ -4,7 +4,6 @@
 #include <stdio.h>
 
 #include "core/proto/release.h"
-#include "sched/api/jobs.h"
 #include "sched/director/control/access/authorize.h"
 #include "sched/director/control/arrays/line_records.h"
 #include "sched/director/control/context.h"
@@ -19,9 +18,10 @@
 #include "sched/director/rpc/submit_always.h"
 #include "sched/director/rpc/submit_inputs.h"
 #include "sched/director/rpc/submit_replacement.h"
-#include "sched/job/spec/dependency.h"
-#include "sched/job/spec/idempotency.h"
-#include "sched/old_data/slurm_dependencies.h"
+#include "sched/shared/api/jobs.h"
+#include "sched/shared/job/spec/dependency.h"
+#include "sched/shared/job/spec/idempotency.h"
+#include "sched/shared/old_data/slurm_dependencies.h"
 
 /* Replace the job references in `spec` with full ids, stored in `encoded`. Returns false after
  * refusing the request. */

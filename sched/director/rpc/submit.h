@@ -4,7 +4,7 @@
 #include <stdint.h>
 
 #include "sched/director/rpc/handlers.h"
-#include "sched/job/spec/submit_request.h"
+#include "sched/shared/job/spec/submit_request.h"
 
 struct submit_origin {
 	uint32_t author_uid; /* wrote the specification; see authorize_job_spec() */

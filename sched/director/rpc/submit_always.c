@@ -5,8 +5,8 @@
 #include "sched/director/control/jobs/admission.h"
 #include "sched/director/control/jobs/always_jobs.h"
 #include "sched/director/control/limits/limit_checks.h"
-#include "sched/job/spec/always_digest.h"
-#include "sched/job/spec/dependency.h"
+#include "sched/shared/job/spec/always_digest.h"
+#include "sched/shared/job/spec/dependency.h"
 
 static_assert(ALWAYS_JOBS_MAX == 4096, "a message names this limit");
 

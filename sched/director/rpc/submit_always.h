@@ -2,7 +2,7 @@
 #pragma once
 
 #include "sched/director/control/reply.h"
-#include "sched/job/spec/submit_request.h"
+#include "sched/shared/job/spec/submit_request.h"
 
 /* Call before defaults are filled in. Sets `always.digest`. Returns true if it has responded, with the
  * owner's job that is the same, or with an error. */

@@ -8,7 +8,7 @@
 #include "sched/director/control/jobs/job_lookup.h"
 #include "sched/director/control/reply.h"
 #include "sched/director/control/results/result_records.h"
-#include "sched/proto/files/job_inputs.h"
+#include "sched/shared/proto/files/job_inputs.h"
 
 /* Returns NULL if the results of `job` may still arrive. */
 static const char *check_producer(const struct job *job)

@@ -3,7 +3,7 @@
 
 #include "sched/director/control/reply.h"
 #include "sched/director/placement/kept_room.h"
-#include "sched/job/spec/submit_request.h"
+#include "sched/shared/job/spec/submit_request.h"
 
 /* Call once the owner's defaults are filled in. Sets its place and room. Returns false after refusing the request. */
 bool submit_replacement_admit(struct director *d, struct submit_request *submit,

@@ -3,13 +3,13 @@
  * It chooses and checks the target; sched/director/control/role/failover.h moves the role. */
 #include <stdio.h>
 
-#include "sched/api/role.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/reply.h"
 #include "sched/director/control/role/failover.h"
 #include "sched/director/control/role/standbys.h"
 #include "sched/director/model/role_codec.h"
 #include "sched/director/rpc/handlers.h"
+#include "sched/shared/api/role.h"
 
 static bool is_member(const struct worker_entry *worker)
 {

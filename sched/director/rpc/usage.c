@@ -1,5 +1,5 @@
 /* Request handler for the usage totals. */
-#include "sched/api/usage.h"
+#include "sched/shared/api/usage.h"
 
 #include <sodium.h>
 #include <stdio.h>

@@ -2,8 +2,6 @@
 #include <stdio.h>
 
 #include "core/base/text.h"
-#include "sched/api/access.h"
-#include "sched/auth/sponsors.h"
 #include "sched/director/control/access/access_records.h"
 #include "sched/director/control/access/accounts.h"
 #include "sched/director/control/access/user_removal.h"
@@ -12,6 +10,8 @@
 #include "sched/director/control/role/schema_upgrade.h"
 #include "sched/director/control/txn.h"
 #include "sched/director/rpc/handlers.h"
+#include "sched/shared/api/access.h"
+#include "sched/shared/auth/sponsors.h"
 
 /* A login this recent proves that a user who sets a new password knows the current one. */
 #define RECENT_LOGIN_US (300 * SECOND_US)

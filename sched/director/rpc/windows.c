@@ -1,5 +1,5 @@
 /* Request handlers for maintenance windows. */
-#include "sched/api/windows.h"
+#include "sched/shared/api/windows.h"
 
 #include <endian.h>
 #include <stdio.h>
@@ -7,7 +7,6 @@
 #include <string.h>
 
 #include "core/base/text.h"
-#include "sched/auth/owner.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/reply.h"
 #include "sched/director/control/role/failover.h"
@@ -16,7 +15,8 @@
 #include "sched/director/model/audit.h"
 #include "sched/director/rpc/handlers.h"
 #include "sched/director/rpc/paging.h"
-#include "sched/job/file/service.h"
+#include "sched/shared/auth/owner.h"
+#include "sched/shared/job/file/service.h"
 
 /* A text names so many of a window's workers. */
 #define NAMED_WORKERS_MAX 4u

@@ -8,7 +8,6 @@
 #include "core/base/text.h"
 #include "core/config/config.h"
 #include "core/proto/status_values.h"
-#include "sched/api/worker_columns.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/reply.h"
 #include "sched/director/control/workers/failing_workers.h"
@@ -18,6 +17,7 @@
 #include "sched/director/rpc/job_kinds.h"
 #include "sched/director/rpc/job_rows.h"
 #include "sched/director/rpc/paging.h"
+#include "sched/shared/api/worker_columns.h"
 
 /* The WHY column. Stale jobs take precedence, because they need an operator's decision. */
 static const char *worker_note(const struct director *d, const struct worker_entry *worker,

@@ -1,11 +1,11 @@
 /* Request handler for the workers' current CPU and memory use. Workers measure it only while it is
  * asked for, so the first responses after a pause have no values. */
-#include "sched/api/usage.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/reply.h"
 #include "sched/director/control/workers/leases.h"
 #include "sched/director/rpc/handlers.h"
 #include "sched/director/rpc/paging.h"
+#include "sched/shared/api/usage.h"
 
 static struct listing_cell percent(const struct worker_entry *worker, uint32_t sample)
 {

@@ -7,7 +7,6 @@
 
 #include "core/base/must.h"
 #include "core/base/text.h"
-#include "sched/api/workers.h"
 #include "sched/director/control/access/authorize.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/reply.h"
@@ -23,8 +22,9 @@
 #include "sched/director/control/workers/scheduler_records.h"
 #include "sched/director/control/workers/worker_admin.h"
 #include "sched/director/control/workers/worker_registry.h"
-#include "sched/job/records/worker_record.h"
-#include "sched/proto/results/held_results.h"
+#include "sched/shared/api/workers.h"
+#include "sched/shared/job/records/worker_record.h"
+#include "sched/shared/proto/results/held_results.h"
 
 #define NAMED_JOBS_MAX 10u /* in a refusal */
 

@@ -5,7 +5,7 @@
 #include "core/base/limits.h"
 #include "core/machine/disk.h"
 #include "core/proto/identity.h"
-#include "sched/state/kv.h"
+#include "sched/shared/state/kv.h"
 
 struct embedded_export {
 	struct id store; /* none if there is no replica */

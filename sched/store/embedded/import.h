@@ -3,7 +3,7 @@
 #pragma once
 
 #include "core/machine/effect.h"
-#include "sched/state/backup_file.h"
+#include "sched/shared/state/backup_file.h"
 #include "sched/store/raft/generation.h"
 
 struct embedded_import {

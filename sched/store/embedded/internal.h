@@ -3,8 +3,8 @@
 #pragma once
 
 #include "core/config/witness_list.h"
-#include "sched/state/batch.h"
-#include "sched/state/schema_version.h"
+#include "sched/shared/state/batch.h"
+#include "sched/shared/state/schema_version.h"
 #include "sched/store/backend.h"
 #include "sched/store/embedded/bootstrap.h"
 #include "sched/store/embedded/clone_detection.h"

@@ -3,7 +3,7 @@
 
 #include "core/machine/disk.h"
 #include "core/proto/identity.h"
-#include "sched/state/kv.h"
+#include "sched/shared/state/kv.h"
 #include "sched/store/raft/generation.h"
 
 struct embedded_salvage {

@@ -16,7 +16,7 @@
 #include "core/base/bytes.h"
 #include "core/machine/disk.h"
 #include "core/machine/outbox.h"
-#include "sched/state/kv.h"
+#include "sched/shared/state/kv.h"
 #include "sched/store/encryption.h"
 #include "sched/store/raft/voters.h"
 

@@ -3,7 +3,7 @@
 
 #include "core/base/codec.h"
 #include "core/base/must.h"
-#include "sched/state/schema_version.h"
+#include "sched/shared/state/schema_version.h"
 #include "sched/store/raft/generation.h"
 #include "sched/store/raft/voters.h"
 

@@ -1,4 +1,4 @@
-"""The variables with which a worker runs witan-files. See sched/proto/files/job_files.h."""
+"""The variables with which a worker runs witan-files. See sched/shared/proto/files/job_files.h."""
 import hashlib
 import os
 

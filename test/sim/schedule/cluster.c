@@ -10,12 +10,12 @@
 
 #include "core/base/grow.h"
 #include "core/base/must.h"
-#include "sched/api/column_reader.h"
-#include "sched/api/job_columns.h"
-#include "sched/api/jobs.h"
-#include "sched/api/worker_columns.h"
-#include "sched/state/batch.h"
-#include "sched/state/schema_version.h"
+#include "sched/shared/api/column_reader.h"
+#include "sched/shared/api/job_columns.h"
+#include "sched/shared/api/jobs.h"
+#include "sched/shared/api/worker_columns.h"
+#include "sched/shared/state/batch.h"
+#include "sched/shared/state/schema_version.h"
 #include "test/sim/schedule/requests.h"
 
 #define LEASE_US     (240 * HOUR_US)

@@ -4,7 +4,7 @@
 
 #include "core/base/id_map.h"
 #include "sched/director/director.h"
-#include "sched/proto/messages/worker_protocol.h"
+#include "sched/shared/proto/messages/worker_protocol.h"
 #include "test/sim/schedule/room.h"
 
 /* Exit codes. A check that fails exits with 1. */

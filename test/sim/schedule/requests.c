@@ -5,9 +5,9 @@
 
 #include "core/base/must.h"
 #include "core/base/text.h"
-#include "sched/api/jobs.h"
-#include "sched/api/limits.h"
-#include "sched/api/windows.h"
+#include "sched/shared/api/jobs.h"
+#include "sched/shared/api/limits.h"
+#include "sched/shared/api/windows.h"
 
 #define COMMAND BYTES("\x91\xa4true")
 

@@ -1,7 +1,7 @@
 /* Where and when a job fits, by the manual. It shares no code with the director. */
 #pragma once
 
-#include "sched/proto/attempt.h"
+#include "sched/shared/proto/attempt.h"
 #include "test/sim/schedule/workload.h"
 
 struct task {

@@ -4,7 +4,7 @@
 #include <math.h>
 #include <stdint.h>
 
-#include "sched/api/groups.h"
+#include "sched/shared/api/groups.h"
 
 #define SECOND_US            UINT64_C(1000000)
 #define HOUR_US              (3600 * SECOND_US)

@@ -21,7 +21,7 @@
 #include "cli/format/help.h"
 #include "cli/format/man_page.h"
 #include "core/proto/rpc.h"
-#include "sched/api/groups.h"
+#include "sched/shared/api/groups.h"
 
 static void for_each_command(void (*check)(const struct command *root,
 					   const struct command *command))

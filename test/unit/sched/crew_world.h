@@ -13,7 +13,7 @@
 
 #include "sched/director/model/worker_group.h"
 #include "sched/director/placement/choice.h"
-#include "sched/job/spec/spec.h"
+#include "sched/shared/job/spec/spec.h"
 
 /* Worker `n` is called w`n`. */
 static inline struct worker_entry *hand(struct worker_table *crew, uint8_t n, uint32_t slots,

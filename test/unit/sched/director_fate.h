@@ -1,7 +1,7 @@
 /* What goes its way while a seed decides what happens: workers and their leases, in director_world.h. */
 #pragma once
 
-#include "sched/job/records/state_key.h"
+#include "sched/shared/job/records/state_key.h"
 #include "test/unit/sched/director_world.h"
 
 static bool read_job(struct world *w, struct id id, struct job *out)

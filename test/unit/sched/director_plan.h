@@ -1,7 +1,7 @@
 /* Jobs of several steps, and what a person says of them, in director_world.h. */
 #pragma once
 
-#include "sched/api/jobs.h"
+#include "sched/shared/api/jobs.h"
 #include "test/unit/sched/director_talk.h"
 
 /* Where every node knows what a job may be. */

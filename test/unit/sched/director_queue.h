@@ -2,7 +2,7 @@
  * the director's names here, "w0" and up. */
 #pragma once
 
-#include "sched/api/limits.h"
+#include "sched/shared/api/limits.h"
 #include "test/unit/sched/director_trace.h"
 
 #define SECOND_MS UINT64_C(1000)

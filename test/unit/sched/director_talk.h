@@ -5,8 +5,8 @@
 #pragma GCC diagnostic ignored "-Wunused-function"
 
 #include "core/base/pack.h"
-#include "sched/api/jobs.h"
 #include "sched/director/model/worker_group.h"
+#include "sched/shared/api/jobs.h"
 #include "test/unit/sched/director_world.h"
 
 /* What the slow store kept is committed now. */

@@ -3,9 +3,9 @@
 #pragma once
 
 #include "core/base/rng.h"
-#include "sched/api/calendar.h"
-#include "sched/calendar/calendar.h"
-#include "sched/job/spec/dependency.h"
+#include "sched/shared/api/calendar.h"
+#include "sched/shared/calendar/calendar.h"
+#include "sched/shared/job/spec/dependency.h"
 #include "test/unit/sched/director_fate.h"
 #include "test/unit/sched/director_plan.h"
 

@@ -19,13 +19,13 @@
 #include "core/machine/outbox.h"
 #include "core/proto/listing.h"
 #include "core/proto/rpc.h"
-#include "sched/api/jobs.h"
 #include "sched/director/director.h"
-#include "sched/job/parallel_steps.h"
-#include "sched/job/records/codec.h"
-#include "sched/job/records/state_key.h"
-#include "sched/state/batch.h"
-#include "sched/state/schema_version.h"
+#include "sched/shared/api/jobs.h"
+#include "sched/shared/job/parallel_steps.h"
+#include "sched/shared/job/records/codec.h"
+#include "sched/shared/job/records/state_key.h"
+#include "sched/shared/state/batch.h"
+#include "sched/shared/state/schema_version.h"
 
 #ifndef WORLD_WORKERS
 #define WORLD_WORKERS 3

@@ -23,10 +23,10 @@
 #include <unistd.h>
 
 #include "core/base/must.h"
-#include "sched/keeper/os/client.h"
-#include "sched/keeper/os/daemon.h"
-#include "sched/keeper/os/socket.h"
-#include "sched/proto/messages/keeper_protocol.h"
+#include "sched/shared/proto/messages/keeper_protocol.h"
+#include "sched/worker/keeper/os/client.h"
+#include "sched/worker/keeper/os/daemon.h"
+#include "sched/worker/keeper/os/socket.h"
 
 #define WAIT_MS 8000
 

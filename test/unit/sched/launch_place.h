@@ -5,7 +5,7 @@
 #include <stdlib.h>
 
 #include "core/base/must.h"
-#include "sched/spawn/exec.h"
+#include "sched/worker/spawn/exec.h"
 
 struct place {
 	char root[64];

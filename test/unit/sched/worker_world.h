@@ -18,9 +18,9 @@
 
 #include "core/base/must.h"
 #include "core/proto/rpc.h"
-#include "sched/keeper/keeper.h"
-#include "sched/proto/messages/keeper_protocol.h"
-#include "sched/proto/messages/worker_protocol.h"
+#include "sched/shared/proto/messages/keeper_protocol.h"
+#include "sched/shared/proto/messages/worker_protocol.h"
+#include "sched/worker/keeper/keeper.h"
 #include "sched/worker/worker.h"
 
 #define FILES_MAX 64

@@ -1,13 +1,13 @@
-/* Writing users and tokens (sched/auth/records.h), and collecting expired tokens.
+/* Writing users and tokens (sched/shared/auth/records.h), and collecting expired tokens.
  *
  * Changes are decided on a view that includes the uncommitted ones, so concurrent requests cannot
  * take the same name, exceed a limit or bring back a removed user. Tokens are verified only against
  * the committed map. */
 #pragma once
 
-#include "sched/auth/records.h"
 #include "sched/director/control/module.h"
 #include "sched/director/model/pending_batch.h"
+#include "sched/shared/auth/records.h"
 
 struct director;
 

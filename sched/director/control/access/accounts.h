@@ -1,8 +1,8 @@
-/* Writing the records of accounts and links (sched/auth/account_records.h). All writes belong to
+/* Writing the records of accounts and links (sched/shared/auth/account_records.h). All writes belong to
  * the change that access_records_begin() started. */
 #pragma once
 
-#include "sched/auth/account_records.h"
+#include "sched/shared/auth/account_records.h"
 
 struct director;
 

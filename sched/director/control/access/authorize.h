@@ -27,10 +27,10 @@
 
 #include <stdint.h>
 
-#include "sched/api/workers.h"
-#include "sched/auth/owner.h"
 #include "sched/director/control/txn.h"
-#include "sched/job/spec/spec.h"
+#include "sched/shared/api/workers.h"
+#include "sched/shared/auth/owner.h"
+#include "sched/shared/job/spec/spec.h"
 
 /* Only root may set the user that a job runs as. `author_uid` wrote the specification: for a
  * service that is its owner, not the user who runs it. */

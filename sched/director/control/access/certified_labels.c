@@ -4,10 +4,10 @@
 #include <stdio.h>
 
 #include "core/proto/credentials.h"
-#include "sched/auth/certified_record.h"
 #include "sched/director/control/access/access_records.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/txn.h"
+#include "sched/shared/auth/certified_record.h"
 
 static_assert(CERTIFIED_NODES_MAX > WORKER_TABLE_MAX, "some record can always be replaced");
 

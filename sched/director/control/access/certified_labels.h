@@ -1,4 +1,4 @@
-/* Granting certified labels (sched/auth/certified_record.h). */
+/* Granting certified labels (sched/shared/auth/certified_record.h). */
 #pragma once
 
 #include "sched/director/control/reply.h"

@@ -12,7 +12,7 @@
 #include "sched/director/control/context.h"
 #include "sched/director/control/role/schema_upgrade.h"
 #include "sched/director/control/txn.h"
-#include "sched/job/records/state_key.h"
+#include "sched/shared/job/records/state_key.h"
 
 /* An unlimited invite remembers only its latest nodes; forgetting one costs a miscount. */
 #define RECENT_NODES_MAX 64u

@@ -5,9 +5,9 @@
  * cause. */
 #pragma once
 
-#include "sched/api/invites.h"
-#include "sched/auth/invite_record.h"
 #include "sched/director/control/reply.h"
+#include "sched/shared/api/invites.h"
+#include "sched/shared/auth/invite_record.h"
 
 /* Bounds the scan on creation, and keeps the listing within one response. */
 #define INVITES_MAX 2048u

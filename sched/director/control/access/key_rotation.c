@@ -6,16 +6,16 @@
 #include "core/base/must.h"
 #include "core/machine/respond.h"
 #include "core/proto/credentials.h"
-#include "sched/api/problem.h"
-#include "sched/auth/certified_record.h"
-#include "sched/auth/login_users.h"
 #include "sched/director/control/access/access_records.h"
 #include "sched/director/control/access/invites.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/role/failover.h"
 #include "sched/director/control/role/standbys.h"
 #include "sched/director/control/workers/removals.h"
-#include "sched/job/records/state_key.h"
+#include "sched/shared/api/problem.h"
+#include "sched/shared/auth/certified_record.h"
+#include "sched/shared/auth/login_users.h"
+#include "sched/shared/job/records/state_key.h"
 
 /* The shortest phase. Packets under the previous key arrive, and a new director finds its nodes. */
 #define PHASE_MIN_US SECOND_US

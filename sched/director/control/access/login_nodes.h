@@ -1,9 +1,9 @@
-/* Granting the users of login nodes (sched/auth/login_users.h). The functions that
+/* Granting the users of login nodes (sched/shared/auth/login_users.h). The functions that
  * take a `reply` return false after refusing the request. */
 #pragma once
 
-#include "sched/auth/login_users.h"
 #include "sched/director/model/pending_batch.h"
+#include "sched/shared/auth/login_users.h"
 
 struct director;
 

@@ -7,9 +7,6 @@
 
 #include "core/base/must.h"
 #include "core/base/text.h"
-#include "sched/api/user_removal.h"
-#include "sched/auth/invite_record.h"
-#include "sched/auth/sponsors.h"
 #include "sched/director/control/access/access_records.h"
 #include "sched/director/control/access/accounts.h"
 #include "sched/director/control/access/invites.h"
@@ -17,7 +14,10 @@
 #include "sched/director/control/services/calendar_records.h"
 #include "sched/director/control/txn.h"
 #include "sched/director/model/audit.h"
-#include "sched/job/file/service.h"
+#include "sched/shared/api/user_removal.h"
+#include "sched/shared/auth/invite_record.h"
+#include "sched/shared/auth/sponsors.h"
+#include "sched/shared/job/file/service.h"
 
 /* A token or an invite without its lists, with the key; also a token's link. */
 #define ROW_SIZE_MAX 640u

@@ -11,7 +11,7 @@
 #include "sched/director/control/results/result_retention.h"
 #include "sched/director/control/stamps.h"
 #include "sched/director/control/txn.h"
-#include "sched/proto/exec/output_hold.h"
+#include "sched/shared/proto/exec/output_hold.h"
 
 #define READERS_MAX     1024u /* further arrays do not wait */
 #define MARKS_MAX       1024u

@@ -17,8 +17,8 @@
 #include "sched/director/control/role/wall_clock.h"
 #include "sched/director/control/txn.h"
 #include "sched/director/model/attempt_state.h"
-#include "sched/job/output_verdict.h"
-#include "sched/job/records/state_key.h"
+#include "sched/shared/job/output_verdict.h"
+#include "sched/shared/job/records/state_key.h"
 
 /* Records deleted per batch: about 2 ms of work, and more than a full window of batches can end. */
 #define PRUNE_BATCH_MAX 2048u

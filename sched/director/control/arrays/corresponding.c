@@ -7,7 +7,7 @@
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/prerequisite.h"
 #include "sched/director/control/txn.h"
-#include "sched/old_data/slurm_dependencies.h"
+#include "sched/shared/old_data/slurm_dependencies.h"
 
 #define INDEXES_PER_TURN 2048u
 /* With this many elements ready to start, an array gains nothing by passing over one that waits.

@@ -12,8 +12,8 @@
 #pragma once
 
 #include "sched/director/model/job_index.h"
-#include "sched/job/job.h"
-#include "sched/job/spec/dependency.h"
+#include "sched/shared/job/job.h"
+#include "sched/shared/job/spec/dependency.h"
 
 struct director;
 

@@ -8,9 +8,9 @@
 #include "sched/director/control/arrays/line_records.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/txn.h"
-#include "sched/job/launch.h"
-#include "sched/proto/end_reason.h"
-#include "sched/proto/wait_cause.h"
+#include "sched/shared/job/launch.h"
+#include "sched/shared/proto/end_reason.h"
+#include "sched/shared/proto/wait_cause.h"
 
 /* --- Prerequisites --- */
 

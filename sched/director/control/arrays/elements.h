@@ -11,9 +11,9 @@
 #include <stdint.h>
 
 #include "sched/director/model/job_index.h"
-#include "sched/job/arrays/columns.h"
-#include "sched/job/job.h"
-#include "sched/job/spec/dependency.h"
+#include "sched/shared/job/arrays/columns.h"
+#include "sched/shared/job/job.h"
+#include "sched/shared/job/spec/dependency.h"
 
 struct director;
 

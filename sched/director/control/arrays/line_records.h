@@ -1,12 +1,12 @@
-/* The stored lists of `--each-line` (sched/job/arrays/lines.h).
+/* The stored lists of `--each-line` (sched/shared/job/arrays/lines.h).
  *
  * A row is deleted once it has expired and no array needs it. A new array may use only unexpired
  * rows, so it never relies on one whose deletion is being committed. */
 #pragma once
 
-#include "sched/auth/principal.h"
 #include "sched/director/control/module.h"
-#include "sched/job/arrays/lines.h"
+#include "sched/shared/auth/principal.h"
+#include "sched/shared/job/arrays/lines.h"
 
 struct director;
 struct pending_batch;

@@ -10,10 +10,10 @@
 #include "sched/director/control/queue/given_back.h"
 #include "sched/director/control/stamps.h"
 #include "sched/director/control/workers/lease_history.h"
-#include "sched/job/cause_rules.h"
-#include "sched/job/end_cause.h"
-#include "sched/job/records/attempt_history.h"
-#include "sched/job/records/codec.h"
+#include "sched/shared/job/cause_rules.h"
+#include "sched/shared/job/end_cause.h"
+#include "sched/shared/job/records/attempt_history.h"
+#include "sched/shared/job/records/codec.h"
 
 /* Bounds the rows of one attempt. What it used earlier counts for the first of these days. */
 #define SPLIT_DAYS_MAX 366u

@@ -7,7 +7,6 @@
 
 #include "core/base/must.h"
 #include "core/proto/rpc.h"
-#include "sched/api/jobs.h"
 #include "sched/director/control/access/certified_labels.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/job_numbers.h"
@@ -19,13 +18,14 @@
 #include "sched/director/control/txn.h"
 #include "sched/director/control/workers/group_records.h"
 #include "sched/director/placement/size_warning.h"
-#include "sched/job/arrays/row_files.h"
-#include "sched/job/arrays/shared_downloads.h"
-#include "sched/job/launch.h"
-#include "sched/job/records/codec.h"
-#include "sched/job/records/state_key.h"
-#include "sched/job/spec/always_spec.h"
-#include "sched/job/spec/idempotency.h"
+#include "sched/shared/api/jobs.h"
+#include "sched/shared/job/arrays/row_files.h"
+#include "sched/shared/job/arrays/shared_downloads.h"
+#include "sched/shared/job/launch.h"
+#include "sched/shared/job/records/codec.h"
+#include "sched/shared/job/records/state_key.h"
+#include "sched/shared/job/spec/always_spec.h"
+#include "sched/shared/job/spec/idempotency.h"
 
 /* A start time further in the past is a mistake, not a submission that waited for a director. */
 #define START_TIME_PAST_MAX_US       (GENERATED_KEY_TTL_S * UINT64_C(1000000))

@@ -15,8 +15,8 @@
 #include "sched/director/control/role/schema_upgrade.h"
 #include "sched/director/model/pending_batch.h"
 #include "sched/director/model/pending_submit.h"
-#include "sched/job/spec/spec.h"
-#include "sched/job/spec/submit_request.h"
+#include "sched/shared/job/spec/spec.h"
+#include "sched/shared/job/spec/submit_request.h"
 
 #define ERROR_JOB_NEEDS_UPGRADE                                                                    \
 	"some nodes run a version that does not support this kind of job; upgrade them, then try " \

@@ -14,7 +14,7 @@
 #include "sched/director/control/workers/worker_command.h"
 #include "sched/director/placement/always_limits.h"
 #include "sched/director/placement/kept_room.h"
-#include "sched/job/spec/dependency.h"
+#include "sched/shared/job/spec/dependency.h"
 
 /* A search for a worker visits them all, and an order to stop may be lost with a connection. */
 #define REPEAT_US UINT64_C(100000)

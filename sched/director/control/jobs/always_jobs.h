@@ -1,4 +1,4 @@
-/* Starts, moves and replaces the jobs with `always` (sched/job/always.h).
+/* Starts, moves and replaces the jobs with `always` (sched/shared/job/always.h).
  *
  * Such a job needs no slot, so it usually starts here, before the planner sees it. It also waits in the
  * queue, before all others, so that one with a size gets a reservation or preempts.
@@ -8,9 +8,9 @@
  * job running, and the successor starts only when the old attempt has certainly ended. */
 #pragma once
 
-#include "sched/auth/owner.h"
 #include "sched/director/control/module.h"
 #include "sched/director/model/job_index.h"
+#include "sched/shared/auth/owner.h"
 
 extern const struct director_module always_jobs_module;
 

@@ -3,9 +3,9 @@
 
 #include <stdio.h>
 
-#include "sched/api/problem.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/txn.h"
+#include "sched/shared/api/problem.h"
 
 /* NULL if it is up, or is not meant to be. */
 static const char *describe_outage(const struct director *d, const struct job_entry *entry,

@@ -3,10 +3,10 @@
 
 #include <stdint.h>
 
-#include "sched/api/jobs.h"
 #include "sched/director/control/module.h"
 #include "sched/director/model/job_index.h"
 #include "sched/director/model/pending_batch.h"
+#include "sched/shared/api/jobs.h"
 
 struct director;
 

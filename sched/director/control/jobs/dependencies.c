@@ -10,8 +10,8 @@
 #include "sched/director/control/jobs/job_numbers.h"
 #include "sched/director/control/jobs/prerequisite.h"
 #include "sched/director/control/txn.h"
-#include "sched/job/spec/dependency.h"
-#include "sched/proto/end_reason.h"
+#include "sched/shared/job/spec/dependency.h"
+#include "sched/shared/proto/end_reason.h"
 
 /* Unlike times of submission, numbers keep their order when a clock is corrected. */
 const struct job_entry *dependencies_find_same_name(const struct director *d, struct owner owner,

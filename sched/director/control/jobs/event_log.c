@@ -8,7 +8,7 @@
 #include "core/base/must.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/role/wall_clock.h"
-#include "sched/job/records/state_key.h"
+#include "sched/shared/job/records/state_key.h"
 
 #define SWEEP_INTERVAL_US (60 * SECOND_US)
 /* Not history_keep_s, which may be shorter than a watcher's restart. */

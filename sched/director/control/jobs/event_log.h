@@ -1,4 +1,4 @@
-/* The replicated log of job events, which watchers read (sched/api/job_events.h).
+/* The replicated log of job events, which watchers read (sched/shared/api/job_events.h).
  *
  *     events           the head
  *     event/POSITION   an event; the position is big-endian
@@ -13,9 +13,9 @@
  * under a new id. */
 #pragma once
 
-#include "sched/api/job_events.h"
 #include "sched/director/control/module.h"
 #include "sched/director/model/pending_batch.h"
+#include "sched/shared/api/job_events.h"
 
 /* The starts and ends of more than 100,000 jobs, in about 30 MiB. */
 #define JOB_EVENTS_MAX 250000u

@@ -3,8 +3,8 @@
 
 #include "core/base/minmax.h"
 #include "sched/director/control/context.h"
-#include "sched/job/records/fence_record.h"
-#include "sched/job/records/state_key.h"
+#include "sched/shared/job/records/fence_record.h"
+#include "sched/shared/job/records/state_key.h"
 
 struct fences_state {
 	uint64_t highest_taken; /* by this node; it need not have committed */

@@ -21,11 +21,11 @@
 #include "sched/director/control/workers/task_environment.h"
 #include "sched/director/placement/fit.h"
 #include "sched/director/placement/placement.h"
-#include "sched/job/arrays/row_files.h"
-#include "sched/job/gang.h"
-#include "sched/job/records/codec.h"
-#include "sched/proto/files/blob_parts.h"
-#include "sched/proto/messages/hook_order.h"
+#include "sched/shared/job/arrays/row_files.h"
+#include "sched/shared/job/gang.h"
+#include "sched/shared/job/records/codec.h"
+#include "sched/shared/proto/files/blob_parts.h"
+#include "sched/shared/proto/messages/hook_order.h"
 
 #define SUSPECT_UPLOADS_MAX 8u
 #define TASK_REASON_MAX     110u /* what a multi-node job keeps of its task's reason */

@@ -10,10 +10,10 @@
 #include "sched/director/model/job_index.h"
 #include "sched/director/model/pending_batch.h"
 #include "sched/director/model/worker_table.h"
-#include "sched/job/cause_rules.h"
-#include "sched/job/job.h"
-#include "sched/job/parallel_steps.h"
-#include "sched/proto/messages/worker_protocol.h"
+#include "sched/shared/job/cause_rules.h"
+#include "sched/shared/job/job.h"
+#include "sched/shared/job/parallel_steps.h"
+#include "sched/shared/proto/messages/worker_protocol.h"
 
 struct director;
 

@@ -4,17 +4,17 @@
 #include <stdio.h>
 
 #include "core/base/text.h"
-#include "sched/auth/owner.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/accounting.h"
 #include "sched/director/control/jobs/event_log.h"
 #include "sched/director/control/jobs/job_numbers.h"
 #include "sched/director/control/services/calendar_failures.h"
 #include "sched/director/control/services/service_failures.h"
-#include "sched/job/cause_rules.h"
-#include "sched/job/failure_text.h"
-#include "sched/job/parallel_steps.h"
-#include "sched/job/records/attempt_history.h"
+#include "sched/shared/auth/owner.h"
+#include "sched/shared/job/cause_rules.h"
+#include "sched/shared/job/failure_text.h"
+#include "sched/shared/job/parallel_steps.h"
+#include "sched/shared/job/records/attempt_history.h"
 
 /* The event of the change that is being staged. */
 struct job_events_state {

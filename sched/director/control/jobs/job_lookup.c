@@ -12,9 +12,9 @@
 #include "sched/director/control/jobs/job_names.h"
 #include "sched/director/control/jobs/job_numbers.h"
 #include "sched/director/control/txn.h"
-#include "sched/job/job_reference.h"
-#include "sched/job/records/job_number.h"
-#include "sched/job/records/state_key.h"
+#include "sched/shared/job/job_reference.h"
+#include "sched/shared/job/records/job_number.h"
+#include "sched/shared/job/records/state_key.h"
 
 #define ERROR_INVALID_REFERENCE "not a valid job id or id prefix; " ADVICE_NO_JOB_NAMES
 #define ADVICE_LIST_JOBS        "`witan jobs --all` lists the ids"

@@ -6,8 +6,8 @@
 #include "core/base/minmax.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/txn.h"
-#include "sched/job/job_reference.h"
-#include "sched/job/records/job_number.h"
+#include "sched/shared/job/job_reference.h"
+#include "sched/shared/job/records/job_number.h"
 
 struct search {
 	const struct director *d;

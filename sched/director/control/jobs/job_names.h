@@ -11,8 +11,8 @@
  * Elements, packing jobs and the jobs of `witan exec` never match. */
 #pragma once
 
-#include "sched/auth/owner.h"
-#include "sched/job/job.h"
+#include "sched/shared/auth/owner.h"
+#include "sched/shared/job/job.h"
 
 #define JOB_MATCHES_LISTED 10u
 /* The search stops at this many matches, so that a long queue of one name is not read. */

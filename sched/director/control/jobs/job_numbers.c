@@ -4,10 +4,10 @@
 #include "core/base/bytes_ops.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/role/schema_upgrade.h"
-#include "sched/job/records/job_number.h"
-#include "sched/job/records/state_key.h"
-#include "sched/old_data/slurm_dependencies.h"
-#include "sched/state/schema_version.h"
+#include "sched/shared/job/records/job_number.h"
+#include "sched/shared/job/records/state_key.h"
+#include "sched/shared/old_data/slurm_dependencies.h"
+#include "sched/shared/state/schema_version.h"
 
 struct job_numbers_state {
 	struct job_numbering numbering; /* `next` is 0 until this director numbers a job */

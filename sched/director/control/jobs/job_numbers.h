@@ -1,4 +1,4 @@
-/* Gives out job numbers (sched/job/records/job_number.h). The next number commits together with the jobs
+/* Gives out job numbers (sched/shared/job/records/job_number.h). The next number commits together with the jobs
  * that took the ones before it, so no client sees a number twice. */
 #pragma once
 

@@ -8,7 +8,6 @@
 #include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "core/proto/rpc.h"
-#include "sched/auth/owner.h"
 #include "sched/director/control/arrays/arrays.h"
 #include "sched/director/control/arrays/element_cost.h"
 #include "sched/director/control/arrays/elements.h"
@@ -19,7 +18,8 @@
 #include "sched/director/control/results/replication.h"
 #include "sched/director/control/role/failover.h"
 #include "sched/director/model/waiter.h"
-#include "sched/job/records/result_copy.h"
+#include "sched/shared/auth/owner.h"
+#include "sched/shared/job/records/result_copy.h"
 
 /* What users see of a waiting element changes with its array, whose commits do not wake it. */
 #define WAITING_ELEMENT_POLL_MS 1000u

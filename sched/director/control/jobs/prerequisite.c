@@ -7,9 +7,9 @@
 #include "sched/director/control/arrays/elements.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/job_numbers.h"
-#include "sched/old_data/slurm_dependencies.h"
-#include "sched/proto/end_reason.h"
-#include "sched/proto/exec/slurm_job.h"
+#include "sched/shared/old_data/slurm_dependencies.h"
+#include "sched/shared/proto/end_reason.h"
+#include "sched/shared/proto/exec/slurm_job.h"
 
 static struct slurm_invocation slurm_of(const struct job *job)
 {

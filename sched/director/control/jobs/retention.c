@@ -8,7 +8,6 @@
 #include "core/base/clock_step.h"
 #include "core/base/minmax.h"
 #include "core/base/must.h"
-#include "sched/auth/records.h"
 #include "sched/director/control/arrays/arrays.h"
 #include "sched/director/control/arrays/line_records.h"
 #include "sched/director/control/context.h"
@@ -20,7 +19,8 @@
 #include "sched/director/control/role/failover.h"
 #include "sched/director/control/role/wall_clock.h"
 #include "sched/director/control/txn.h"
-#include "sched/job/spec/idempotency.h"
+#include "sched/shared/auth/records.h"
+#include "sched/shared/job/spec/idempotency.h"
 
 #define KEY_SCAN_INTERVAL_US 60000000u /* between scans */
 #define KEY_SCAN_PAUSE_US    100000u   /* between the chunks of one scan */

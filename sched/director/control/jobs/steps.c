@@ -12,9 +12,9 @@
 #include "sched/director/control/txn.h"
 #include "sched/director/control/workers/worker_admin.h"
 #include "sched/director/placement/window_fit.h"
-#include "sched/job/arrays/row_files.h"
-#include "sched/job/end_cause.h"
-#include "sched/job/gang.h"
+#include "sched/shared/job/arrays/row_files.h"
+#include "sched/shared/job/end_cause.h"
+#include "sched/shared/job/gang.h"
 
 /* A worker may run the next step of its job even while it accepts no other jobs. */
 static bool may_continue(const struct director *d, const struct worker_entry *worker,

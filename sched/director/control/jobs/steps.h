@@ -3,8 +3,8 @@
 
 #include "sched/director/model/job_index.h"
 #include "sched/director/model/pending_batch.h"
-#include "sched/job/job.h"
-#include "sched/proto/messages/worker_protocol.h"
+#include "sched/shared/job/job.h"
+#include "sched/shared/proto/messages/worker_protocol.h"
 
 struct director;
 

@@ -12,7 +12,7 @@
 #include "sched/director/model/worker_group.h"
 #include "sched/director/placement/always_limits.h"
 #include "sched/director/placement/placement.h"
-#include "sched/job/arrays/row_files.h"
+#include "sched/shared/job/arrays/row_files.h"
 
 static const char *refuse(const struct director *d, const struct owner *owner,
 			  const struct limit_excess *excess, const char *what,

@@ -6,7 +6,7 @@
 
 #include "sched/director/control/reply.h"
 #include "sched/director/model/job_index.h"
-#include "sched/proto/wait_cause.h"
+#include "sched/shared/proto/wait_cause.h"
 
 /* Fill in the owner's default timeout and memory. The check of `warn_before` depends on that. */
 void limit_checks_fill_defaults(const struct director *d, struct owner owner,

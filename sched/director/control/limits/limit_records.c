@@ -101,7 +101,7 @@ static void limit_records_batch_done(struct director *d, uint64_t token)
 
 /* --- Links --- */
 
-/* The key that the jobs of a record `uid/UID/LOGIN` had so far (sched/auth/account_records.h). */
+/* The key that the jobs of a record `uid/UID/LOGIN` had so far (sched/shared/auth/account_records.h). */
 static bool read_former_key(struct bytes name, char out[OWNER_KEY_MAX + 1])
 {
 	char text[STATE_KEY_MAX + 1];

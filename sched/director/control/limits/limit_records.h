@@ -1,11 +1,11 @@
-/* Keeps the owner table in step with the records of limits (sched/auth/owner_limits.h).
+/* Keeps the owner table in step with the records of limits (sched/shared/auth/owner_limits.h).
  *
  * A change binds from the moment it is staged, and is undone if its batch fails. Every admission
  * and assignment thus meets the limits that precede it in the log. */
 #pragma once
 
-#include "sched/auth/owner_limits.h"
 #include "sched/director/control/module.h"
+#include "sched/shared/auth/owner_limits.h"
 
 struct director;
 

@@ -4,10 +4,10 @@
 #include <stdio.h>
 #include <sys/param.h>
 
-#include "sched/api/limits.h"
-#include "sched/auth/records.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/role/failover.h"
+#include "sched/shared/api/limits.h"
+#include "sched/shared/auth/records.h"
 
 #define HALF_LIFE_DEFAULT_MS (UINT64_C(24) * 3600 * 1000)
 #define CHARGE_INTERVAL_US   1000000u

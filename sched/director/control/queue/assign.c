@@ -16,7 +16,7 @@
 #include "sched/director/control/workers/worker_admin.h"
 #include "sched/director/placement/admin_exec.h"
 #include "sched/director/placement/trivial_plan.h"
-#include "sched/job/gang.h"
+#include "sched/shared/job/gang.h"
 
 #define AWAITED_CHECK_US UINT64_C(100000)
 #define REPORTS_WAIT_US  UINT64_C(20000)

@@ -5,7 +5,7 @@
 #include "sched/director/model/job_index.h"
 #include "sched/director/placement/kept_room.h"
 #include "sched/director/placement/planner.h"
-#include "sched/job/spec/spec.h"
+#include "sched/shared/job/spec/spec.h"
 
 struct director;
 

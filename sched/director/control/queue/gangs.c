@@ -7,7 +7,7 @@
 #include "sched/director/control/jobs/job_attempts.h"
 #include "sched/director/control/txn.h"
 #include "sched/director/control/workers/failing_workers.h"
-#include "sched/job/gang.h"
+#include "sched/shared/job/gang.h"
 
 #define GANG_WAIT_US UINT64_C(1000000)
 

@@ -1,4 +1,4 @@
-/* Starts multi-node jobs (sched/job/gang.h) on all their workers at once, and frees those together. */
+/* Starts multi-node jobs (sched/shared/job/gang.h) on all their workers at once, and frees those together. */
 #pragma once
 
 #include "sched/director/control/module.h"

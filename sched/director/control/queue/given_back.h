@@ -18,7 +18,7 @@
 #include "sched/director/control/module.h"
 #include "sched/director/model/job_index.h"
 #include "sched/director/model/pending_batch.h"
-#include "sched/job/gang.h"
+#include "sched/shared/job/gang.h"
 
 struct director;
 

@@ -4,12 +4,12 @@
 #include <string.h>
 
 #include "core/base/minmax.h"
-#include "sched/api/groups.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/job_events.h"
 #include "sched/director/control/txn.h"
 #include "sched/director/model/worker_group.h"
-#include "sched/job/records/attempt_history.h"
+#include "sched/shared/api/groups.h"
+#include "sched/shared/job/records/attempt_history.h"
 
 void plan_request_read_spec_hints(const struct job_entry *entry, const struct job_spec *spec,
 				  struct job_hints *out)

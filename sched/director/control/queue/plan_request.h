@@ -2,7 +2,7 @@
 #pragma once
 
 #include "sched/director/placement/snapshot.h"
-#include "sched/job/spec/spec.h"
+#include "sched/shared/job/spec/spec.h"
 
 struct director;
 

@@ -12,7 +12,7 @@
 #include "sched/director/control/workers/group_records.h"
 #include "sched/director/placement/always_limits.h"
 #include "sched/director/placement/choice.h"
-#include "sched/job/gang.h"
+#include "sched/shared/job/gang.h"
 
 struct starter {
 	struct director *d;

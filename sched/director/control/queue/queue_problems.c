@@ -3,7 +3,6 @@
 
 #include <string.h>
 
-#include "sched/auth/owner.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/queue/wait_reason.h"
 #include "sched/director/control/reply.h"
@@ -11,6 +10,7 @@
 #include "sched/director/placement/avoidance.h"
 #include "sched/director/placement/isolation_fit.h"
 #include "sched/director/placement/placement.h"
+#include "sched/shared/auth/owner.h"
 
 /* Workers examined in one check. Flows that wait only for their turn cost about one each. */
 #define VISITS_MAX          100000

@@ -1,7 +1,7 @@
 /* The problems of the queue: jobs that wait for something that will not come by itself. */
 #pragma once
 
-#include "sched/api/problem.h"
+#include "sched/shared/api/problem.h"
 
 struct director;
 

@@ -1,4 +1,4 @@
-/* Ends the long delay of a job that was stopped for a shortage (sched/job/shortages.h) once one of the
+/* Ends the long delay of a job that was stopped for a shortage (sched/shared/job/shortages.h) once one of the
  * jobs that ran beside it has left their worker, or any worker is idle, though never before its least
  * delay has passed.
  *

@@ -22,8 +22,8 @@
 #include "sched/director/placement/isolation_fit.h"
 #include "sched/director/placement/planner.h"
 #include "sched/director/placement/window_fit.h"
-#include "sched/job/spec/dependency.h"
-#include "sched/proto/end_reason.h"
+#include "sched/shared/job/spec/dependency.h"
+#include "sched/shared/proto/end_reason.h"
 
 #define FORECAST_KEEP_US UINT64_C(1000000)
 

@@ -10,8 +10,8 @@
 #include "sched/director/model/job_index.h"
 #include "sched/director/placement/forecast.h"
 #include "sched/director/placement/placement.h"
-#include "sched/job/job.h"
-#include "sched/proto/wait_cause.h"
+#include "sched/shared/job/job.h"
+#include "sched/shared/proto/wait_cause.h"
 
 struct director;
 

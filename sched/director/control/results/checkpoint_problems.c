@@ -4,11 +4,11 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "sched/auth/owner.h"
 #include "sched/director/control/arrays/elements.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/results/file_need.h"
 #include "sched/director/control/txn.h"
+#include "sched/shared/auth/owner.h"
 
 /* Job records read in one check. */
 #define READS_MAX 10000u

@@ -1,7 +1,7 @@
 /* Lists, for each owner, the jobs that wait because their only checkpoint cannot be used. */
 #pragma once
 
-#include "sched/api/problem.h"
+#include "sched/shared/api/problem.h"
 
 struct director;
 

@@ -1,13 +1,13 @@
 /* Decides when a checkpoint is copied, and records the outcome in its job. */
 #include "sched/director/control/results/checkpoints.h"
 
-#include "sched/auth/owner_limits.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/results/checkpoint_loss.h"
 #include "sched/director/control/results/file_need.h"
 #include "sched/director/control/results/result_terms.h"
 #include "sched/director/control/role/schema_upgrade.h"
 #include "sched/director/control/txn.h"
+#include "sched/shared/auth/owner_limits.h"
 
 /* --- Checkpoints on workers --- */
 
@@ -79,7 +79,7 @@ bool checkpoints_retain_job(const struct director *d, const struct job_entry *jo
 	return false;
 }
 
-/* The schedulers judge by the element's record alone (sched/api/file_references.h). */
+/* The schedulers judge by the element's record alone (sched/shared/api/file_references.h). */
 bool checkpoints_release_unneeded(struct director *d, const struct job_entry *entry)
 {
 	const bool has_failed = entry->state == JOB_FAILED || entry->state == JOB_ABORTED;

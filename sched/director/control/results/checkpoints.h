@@ -1,4 +1,4 @@
-/* Stores the checkpoints of attempts that have ended (sched/job/checkpoint.h). Their copy tasks run
+/* Stores the checkpoints of attempts that have ended (sched/shared/job/checkpoint.h). Their copy tasks run
  * among those of result_copies.h.
  *
  * The first try delays the attempt's report. While a worker then holds the checkpoint, each audit tries
@@ -6,7 +6,7 @@
 #pragma once
 
 #include "sched/director/model/job_index.h"
-#include "sched/job/records/result_copy.h"
+#include "sched/shared/job/records/result_copy.h"
 
 struct director;
 

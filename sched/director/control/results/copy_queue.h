@@ -6,7 +6,7 @@
  * audit are not counted: they ask the schedulers, and a scheduler's leave waits for them. */
 #pragma once
 
-#include "sched/job/records/result_copy.h"
+#include "sched/shared/job/records/result_copy.h"
 
 #define COPY_TASKS_MAX 16u
 

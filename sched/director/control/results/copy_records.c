@@ -6,7 +6,7 @@
 #include "sched/director/control/results/keep_requests.h"
 #include "sched/director/control/role/failover.h"
 #include "sched/director/control/txn.h"
-#include "sched/job/records/output_sources.h"
+#include "sched/shared/job/records/output_sources.h"
 
 /* The pause grows with the number of records, so that the sweeps' share of the CPU does not. */
 #define PAUSE_US          UINT64_C(1000000)

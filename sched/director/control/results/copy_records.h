@@ -1,11 +1,11 @@
-/* Stages the records of copies (sched/job/records/result_copy.h), and releases or deletes those that
+/* Stages the records of copies (sched/shared/job/records/result_copy.h), and releases or deletes those that
  * file_need.h no longer asks for. The tasks that make and check the copies are elsewhere: in
  * result_copies.h, spare_copies.h and output_moves.h. */
 #pragma once
 
 #include "sched/director/control/module.h"
 #include "sched/director/model/job_index.h"
-#include "sched/job/records/result_copy.h"
+#include "sched/shared/job/records/result_copy.h"
 
 extern const struct director_module copy_records_module;
 

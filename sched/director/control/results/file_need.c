@@ -7,7 +7,7 @@
 #include "sched/director/control/results/result_terms.h"
 #include "sched/director/control/role/schema_upgrade.h"
 #include "sched/director/control/txn.h"
-#include "sched/job/records/result_sources.h"
+#include "sched/shared/job/records/result_sources.h"
 
 /* The copy for a dependent or a drain stays pinned for as long as the results are needed, because
  * their worker may have left since. */

@@ -3,7 +3,7 @@
  *     A file is either needed or cache. A needed file is never deleted, for age or for room.
  *
  * The answer follows from the records alone, so it survives a failover. The history (retention.h),
- * the copies (result_copies.h) and the workers (sched/proto/results/result_checks.h) all ask here.
+ * the copies (result_copies.h) and the workers (sched/shared/proto/results/result_checks.h) all ask here.
  * result_terms.h says when an owner's need ends by itself, and result_quota.h bounds what is needed. */
 #pragma once
 

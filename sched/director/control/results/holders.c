@@ -2,16 +2,16 @@
 #include "sched/director/control/results/holders.h"
 
 #include "core/base/text.h"
-#include "sched/api/sole_files.h"
-#include "sched/auth/owner.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/results/checkpoints.h"
 #include "sched/director/control/results/result_retention.h"
 #include "sched/director/control/role/standbys.h"
 #include "sched/director/control/txn.h"
-#include "sched/job/arrays/row_files.h"
-#include "sched/job/records/output_sources.h"
-#include "sched/proto/results/result_moves.h"
+#include "sched/shared/api/sole_files.h"
+#include "sched/shared/auth/owner.h"
+#include "sched/shared/job/arrays/row_files.h"
+#include "sched/shared/job/records/output_sources.h"
+#include "sched/shared/proto/results/result_moves.h"
 
 struct search {
 	const struct director *d;

@@ -1,9 +1,9 @@
 /* Finds the needed files that would be lost with a node. The records say what its worker has saved, and
- * the ledger (sched/transfer/ledger.h) says which schedulers have each pinned file. */
+ * the ledger (sched/files/transfer/ledger.h) says which schedulers have each pinned file. */
 #pragma once
 
 #include "sched/director/model/worker_table.h"
-#include "sched/proto/results/held_results.h"
+#include "sched/shared/proto/results/held_results.h"
 
 struct director;
 struct principal;

@@ -9,9 +9,9 @@
 #include "sched/director/control/arrays/elements.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/txn.h"
-#include "sched/job/launch.h"
-#include "sched/job/records/input_list.h"
-#include "sched/proto/exec/reserved_variables.h"
+#include "sched/shared/job/launch.h"
+#include "sched/shared/job/records/input_list.h"
+#include "sched/shared/proto/exec/reserved_variables.h"
 
 /* Listing an archive takes a few microseconds. The pause keeps that a small share of the CPU. */
 #define PAUSE_PER_ARCHIVE_US 20u

@@ -1,4 +1,4 @@
-/* Jobs that take the result files of others (sched/proto/files/job_inputs.h).
+/* Jobs that take the result files of others (sched/shared/proto/files/job_inputs.h).
  *
  * Such a job is pending until its inputs have succeeded and all their archives have been hashed
  * (result_copies.h). Then its record gets the id of its bundle, once. A failed input may be retried,

@@ -6,7 +6,7 @@
 #include "sched/director/control/results/file_need.h"
 #include "sched/director/control/role/schema_upgrade.h"
 #include "sched/director/control/txn.h"
-#include "sched/job/launch.h"
+#include "sched/shared/job/launch.h"
 
 /* Only so many elements of an array keep their directories: the first that fail. */
 #define ARRAY_DIRECTORIES_MAX 10u

@@ -5,8 +5,8 @@
  * that it may exist. */
 #pragma once
 
-#include "sched/api/files.h"
 #include "sched/director/model/job_index.h"
+#include "sched/shared/api/files.h"
 
 /* As the step of an attempt: its number is the run of a shared workdir. */
 #define STEP_OF_SHARED_WORKDIR STEPS_MAX

@@ -1,9 +1,9 @@
 /* Each request is a read of one chunk. */
 #include "sched/director/control/results/keep_requests.h"
 
-#include "sched/api/results_reader.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/txn.h"
+#include "sched/shared/api/results_reader.h"
 
 /* `end` is 0, or tells a worker that has forgotten it where the archive ends. */
 static void send_request(const struct director *d, struct id worker_id, struct attempt attempt,

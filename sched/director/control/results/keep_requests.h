@@ -3,8 +3,8 @@
 #pragma once
 
 #include "sched/director/model/job_index.h"
-#include "sched/job/records/result_copy.h"
-#include "sched/job/records/result_sources.h"
+#include "sched/shared/job/records/result_copy.h"
+#include "sched/shared/job/records/result_sources.h"
 
 struct director;
 

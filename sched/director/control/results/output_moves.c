@@ -12,7 +12,7 @@
 #include "sched/director/control/results/result_copies.h"
 #include "sched/director/control/role/schema_upgrade.h"
 #include "sched/director/control/txn.h"
-#include "sched/job/records/output_sources.h"
+#include "sched/shared/job/records/output_sources.h"
 
 #define MOVES_MAX (4 * RESULT_MOVES_MAX)
 #define TASKS_MAX 8u

@@ -1,4 +1,4 @@
-/* Copies the output of a worker that is drained or leaves (sched/proto/results/result_moves.h).
+/* Copies the output of a worker that is drained or leaves (sched/shared/proto/results/result_moves.h).
  *
  * Needed output gets a pinned copy, like results. Other output gets one on the director, as
  * cache, if there is room for a spare copy. Only a copy that exists gets a record: the worker hears of
@@ -8,7 +8,7 @@
 
 #include "sched/director/control/module.h"
 #include "sched/director/director.h"
-#include "sched/proto/results/result_moves.h"
+#include "sched/shared/proto/results/result_moves.h"
 
 extern const struct director_module output_moves_module;
 

@@ -3,12 +3,12 @@
 
 #include "core/base/clock_step.h"
 #include "core/base/minmax.h"
-#include "sched/api/files.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/results/result_records.h"
 #include "sched/director/control/role/running_time.h"
 #include "sched/director/control/role/schema_upgrade.h"
 #include "sched/director/control/stamps.h"
+#include "sched/shared/api/files.h"
 
 static bool has_expired(const struct director *d, const struct array_state *array)
 {

@@ -8,7 +8,7 @@
 #include "sched/director/control/results/file_need.h"
 #include "sched/director/control/results/inputs.h"
 #include "sched/director/control/txn.h"
-#include "sched/job/records/result_sources.h"
+#include "sched/shared/job/records/result_sources.h"
 
 struct copy_tally {
 	uint32_t counts[COPY_STATE_COUNT];

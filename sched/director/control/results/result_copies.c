@@ -5,7 +5,6 @@
 
 #include "core/base/grow.h"
 #include "core/base/minmax.h"
-#include "sched/auth/owner_limits.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/results/checkpoints.h"
 #include "sched/director/control/results/copy_queue.h"
@@ -15,7 +14,8 @@
 #include "sched/director/control/results/keep_requests.h"
 #include "sched/director/control/txn.h"
 #include "sched/director/control/workers/scheduler_records.h"
-#include "sched/proto/files/job_inputs.h"
+#include "sched/shared/auth/owner_limits.h"
+#include "sched/shared/proto/files/job_inputs.h"
 
 /* The pauses grow with the number of copies, so that their share of the CPU does not. */
 #define AUDIT_PAUSE_US          UINT64_C(60000000)

@@ -9,7 +9,7 @@
 #include "sched/director/control/module.h"
 #include "sched/director/director.h"
 #include "sched/director/model/job_index.h"
-#include "sched/job/records/result_sources.h"
+#include "sched/shared/job/records/result_sources.h"
 
 enum copy_retry {
 	COPY_RETRY_NONE,

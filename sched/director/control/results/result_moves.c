@@ -9,8 +9,8 @@
 #include "sched/director/control/results/result_retention.h"
 #include "sched/director/control/role/failover.h"
 #include "sched/director/control/txn.h"
-#include "sched/job/records/result_sources.h"
-#include "sched/proto/results/result_moves.h"
+#include "sched/shared/job/records/result_sources.h"
+#include "sched/shared/proto/results/result_moves.h"
 
 static void send_states(struct director *d, const struct peer *to, struct result_moves *moves)
 {

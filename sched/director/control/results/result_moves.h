@@ -1,4 +1,4 @@
-/* The director's side of sched/proto/results/result_moves.h. It marks a job's record, and result_copies.h
+/* The director's side of sched/shared/proto/results/result_moves.h. It marks a job's record, and result_copies.h
  * does the rest. */
 #pragma once
 

@@ -8,8 +8,8 @@
 #include "sched/director/control/results/file_need.h"
 #include "sched/director/control/results/job_directories.h"
 #include "sched/director/control/txn.h"
-#include "sched/job/records/result_copy.h"
-#include "sched/job/records/result_sources.h"
+#include "sched/shared/job/records/result_copy.h"
+#include "sched/shared/job/records/result_sources.h"
 
 struct places {
 	struct id worker; /* the first */

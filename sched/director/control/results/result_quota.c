@@ -8,7 +8,6 @@
 
 #include "core/base/grow.h"
 #include "core/base/minmax.h"
-#include "sched/auth/owner.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/retention.h"
 #include "sched/director/control/results/file_need.h"
@@ -17,7 +16,8 @@
 #include "sched/director/control/txn.h"
 #include "sched/director/placement/placement.h"
 #include "sched/director/placement/result_room.h"
-#include "sched/job/launch.h"
+#include "sched/shared/auth/owner.h"
+#include "sched/shared/job/launch.h"
 
 /* In a state that is nearly full, the records of an owner's needed results may take a quarter of
  * the room that those of other owners leave. Other records leave the history by themselves, or belong

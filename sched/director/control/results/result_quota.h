@@ -6,10 +6,10 @@
  * Unread output has the same kind of quotas, apart from those. Only arrays that have some wait for them. */
 #pragma once
 
-#include "sched/api/problem.h"
 #include "sched/director/control/module.h"
 #include "sched/director/control/reply.h"
 #include "sched/director/model/job_index.h"
+#include "sched/shared/api/problem.h"
 
 struct director;
 

@@ -5,7 +5,6 @@
 
 #include "core/base/grow.h"
 #include "core/base/minmax.h"
-#include "sched/api/results_reader.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/results/checkpoints.h"
 #include "sched/director/control/results/copy_records.h"
@@ -17,10 +16,11 @@
 #include "sched/director/control/role/failover.h"
 #include "sched/director/control/role/schema_upgrade.h"
 #include "sched/director/control/txn.h"
-#include "sched/job/records/attempt_history.h"
-#include "sched/job/records/result_copy.h"
-#include "sched/proto/files/job_inputs.h"
-#include "sched/proto/results/result_checks.h"
+#include "sched/shared/api/results_reader.h"
+#include "sched/shared/job/records/attempt_history.h"
+#include "sched/shared/job/records/result_copy.h"
+#include "sched/shared/proto/files/job_inputs.h"
+#include "sched/shared/proto/results/result_checks.h"
 
 /* For an array with more elements, every worker checks its archives instead. */
 #define NOTIFIED_ELEMENTS_MAX 64u

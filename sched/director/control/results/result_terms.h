@@ -12,8 +12,8 @@
  * (running_time.h). Results that ended below SCHEMA_TERMS expire after their workers' output_keep_s. */
 #pragma once
 
-#include "sched/api/files.h"
 #include "sched/director/model/job_index.h"
+#include "sched/shared/api/files.h"
 
 /* For the client to repeat a download that it could not store. */
 #define SENT_TERM_S 3600u

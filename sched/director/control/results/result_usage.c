@@ -10,8 +10,8 @@
 #include "sched/director/control/results/file_need.h"
 #include "sched/director/control/results/result_terms.h"
 #include "sched/director/control/txn.h"
-#include "sched/job/records/result_copy.h"
-#include "sched/job/records/result_sources.h"
+#include "sched/shared/job/records/result_copy.h"
+#include "sched/shared/job/records/result_sources.h"
 
 /* Small archives run short of inodes first: an attempt's directory takes up to eight, and ext4 has one
  * for every 16 KiB by default. */

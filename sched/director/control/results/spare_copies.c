@@ -3,7 +3,6 @@
 #include "sched/director/control/results/spare_copies.h"
 
 #include "core/base/minmax.h"
-#include "sched/api/problem.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/results/copy_queue.h"
 #include "sched/director/control/results/copy_records.h"
@@ -13,7 +12,8 @@
 #include "sched/director/control/role/schema_upgrade.h"
 #include "sched/director/control/role/standbys.h"
 #include "sched/director/control/txn.h"
-#include "sched/job/records/output_sources.h"
+#include "sched/shared/api/problem.h"
+#include "sched/shared/job/records/output_sources.h"
 
 #define TASKS_MAX 2u
 /* Most results are fetched sooner, and need no copy. */

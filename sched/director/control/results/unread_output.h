@@ -10,7 +10,7 @@
 #pragma once
 
 #include "sched/director/model/job_index.h"
-#include "sched/job/job.h"
+#include "sched/shared/job/job.h"
 
 struct director;
 

@@ -9,7 +9,6 @@
 #include "core/machine/respond.h"
 #include "core/proto/credentials.h"
 #include "core/proto/rpc.h"
-#include "sched/api/file_references.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/reply.h"
 #include "sched/director/control/results/result_copies.h"
@@ -18,7 +17,8 @@
 #include "sched/director/control/role/read_fence.h"
 #include "sched/director/control/txn.h"
 #include "sched/director/control/workers/scheduler_records.h"
-#include "sched/state/backup_file.h"
+#include "sched/shared/api/file_references.h"
+#include "sched/shared/state/backup_file.h"
 
 #define IDLE_US             (BACKUP_IDLE_MS * UINT64_C(1000))
 #define FREE_STEPS_PER_TURN 1024u

@@ -5,9 +5,9 @@
  * request encrypts one chunk, and the client sets the pace. */
 #pragma once
 
-#include "sched/api/backup.h"
 #include "sched/director/control/module.h"
 #include "sched/director/model/pending_batch.h"
+#include "sched/shared/api/backup.h"
 
 struct director;
 

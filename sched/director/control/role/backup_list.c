@@ -4,15 +4,15 @@
 
 #include <stdio.h>
 
-#include "sched/api/file_references.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/results/file_need.h"
 #include "sched/director/control/role/standbys.h"
 #include "sched/director/control/workers/scheduler_records.h"
-#include "sched/job/records/codec.h"
-#include "sched/job/records/output_sources.h"
-#include "sched/job/records/result_copy.h"
-#include "sched/job/records/result_sources.h"
+#include "sched/shared/api/file_references.h"
+#include "sched/shared/job/records/codec.h"
+#include "sched/shared/job/records/output_sources.h"
+#include "sched/shared/job/records/result_copy.h"
+#include "sched/shared/job/records/result_sources.h"
 
 static void add_line(struct buffer *list, enum backup_place place, const struct blob_id *id,
 		     const char *needed_by)

@@ -1,7 +1,7 @@
-/* Lists the needed files for a backup, as the lines of sched/api/backup.h. */
+/* Lists the needed files for a backup, as the lines of sched/shared/api/backup.h. */
 #pragma once
 
-#include "sched/api/backup.h"
+#include "sched/shared/api/backup.h"
 
 struct director;
 

@@ -10,7 +10,6 @@
 #include "core/base/must.h"
 #include "core/machine/log_event.h"
 #include "core/proto/rpc.h"
-#include "sched/auth/records.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/reply.h"
 #include "sched/director/control/role/standbys.h"
@@ -18,6 +17,7 @@
 #include "sched/director/control/workers/lease_extension.h"
 #include "sched/director/model/audit.h"
 #include "sched/director/model/role_monitor.h"
+#include "sched/shared/auth/records.h"
 
 /* Limit for the marking and the transferring phase. After it this node resumes as director. */
 #define HANDOVER_TIMEOUT_US UINT64_C(3000000)

@@ -17,11 +17,11 @@
 #include <stdint.h>
 
 #include "core/machine/notification.h"
-#include "sched/api/role.h"
 #include "sched/director/control/module.h"
 #include "sched/director/model/pending_batch.h"
 #include "sched/director/model/role_codec.h"
-#include "sched/job/records/state_key.h"
+#include "sched/shared/api/role.h"
+#include "sched/shared/job/records/state_key.h"
 
 struct director;
 

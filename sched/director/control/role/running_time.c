@@ -8,7 +8,7 @@
 #include "sched/director/control/context.h"
 #include "sched/director/control/role/schema_upgrade.h"
 #include "sched/director/control/stamps.h"
-#include "sched/job/records/running_time_record.h"
+#include "sched/shared/job/records/running_time_record.h"
 
 /* The monotonic clock includes a suspension of the machine, which shows as a gap between turns. */
 #define GAP_MAX_US (2 * RUNNING_TIME_INTERVAL_US)

@@ -5,7 +5,7 @@
 #include <stdint.h>
 
 #include "sched/director/control/module.h"
-#include "sched/state/schema_version.h"
+#include "sched/shared/state/schema_version.h"
 
 /* Ends a refusal that blames nodes of an older version. */
 #define HELD_LEVEL_HINT " (an absent voter or a scheduler's max_state_level has the same effect)"

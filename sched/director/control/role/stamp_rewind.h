@@ -1,4 +1,4 @@
-/* Brings timestamps back after the wall clock was ahead. sched/README.md, "Wrong clocks", lists what
+/* Brings timestamps back after the wall clock was ahead. sched/director/README.md, "Wrong clocks", lists what
  * depends on their order. */
 #pragma once
 

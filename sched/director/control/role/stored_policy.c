@@ -4,13 +4,13 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "sched/api/policy.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/role/failover.h"
 #include "sched/director/control/role/schema_upgrade.h"
 #include "sched/director/control/workers/announce.h"
 #include "sched/director/control/workers/leases.h"
 #include "sched/director/control/workers/worker_admin.h"
+#include "sched/shared/api/policy.h"
 
 struct stored_policy_state {
 	struct policy stored;    /* empty without a record, or with one that cannot be parsed */

@@ -3,9 +3,9 @@
 
 #include <string.h>
 
-#include "sched/auth/owner.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/services/calendar_records.h"
+#include "sched/shared/auth/owner.h"
 
 void calendar_failures_set(struct director *d, struct pending_batch *batch, const char *name)
 {

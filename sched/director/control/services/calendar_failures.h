@@ -5,7 +5,7 @@
 #pragma once
 
 #include "sched/director/model/pending_batch.h"
-#include "sched/job/job.h"
+#include "sched/shared/job/job.h"
 
 struct director;
 

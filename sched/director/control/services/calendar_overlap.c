@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "sched/director/control/context.h"
-#include "sched/job/records/state_key.h"
+#include "sched/shared/job/records/state_key.h"
 
 static struct id last_manual_job(const struct director *d, const char *name)
 {

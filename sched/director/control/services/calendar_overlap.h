@@ -6,8 +6,8 @@
 #pragma once
 
 #include "core/base/id.h"
-#include "sched/calendar/next_runs.h"
 #include "sched/director/model/pending_batch.h"
+#include "sched/shared/calendar/next_runs.h"
 
 struct director;
 

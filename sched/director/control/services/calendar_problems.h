@@ -1,7 +1,7 @@
 /* The calendar entries whose runs fail or are skipped. A paused entry has no problem. */
 #pragma once
 
-#include "sched/api/problem.h"
+#include "sched/shared/api/problem.h"
 
 struct director;
 

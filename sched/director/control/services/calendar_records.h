@@ -4,10 +4,10 @@
  * from which the next one follows. */
 #pragma once
 
-#include "sched/calendar/calendar.h"
 #include "sched/director/model/pending_batch.h"
 #include "sched/director/model/pending_submit.h"
-#include "sched/job/records/state_key.h"
+#include "sched/shared/calendar/calendar.h"
+#include "sched/shared/job/records/state_key.h"
 
 struct director;
 

@@ -8,7 +8,6 @@
 #include "core/base/clock_step.h"
 #include "core/base/text.h"
 #include "core/proto/rpc.h"
-#include "sched/auth/owner.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/admission.h"
 #include "sched/director/control/limits/limit_checks.h"
@@ -17,7 +16,8 @@
 #include "sched/director/control/services/calendar_overlap.h"
 #include "sched/director/control/services/calendar_records.h"
 #include "sched/director/control/services/service_records.h"
-#include "sched/job/spec/always_spec.h"
+#include "sched/shared/auth/owner.h"
+#include "sched/shared/job/spec/always_spec.h"
 
 #define ZONE_RELOAD_INTERVAL_S 43200 /* the files change a few times a year */
 #define ZONE_FILE_MAX          (64u << 10)

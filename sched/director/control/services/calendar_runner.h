@@ -7,11 +7,11 @@
 #include <stdint.h>
 
 #include "core/machine/event.h"
-#include "sched/auth/principal.h"
-#include "sched/calendar/next_runs.h"
 #include "sched/director/control/module.h"
-#include "sched/job/file/job_file.h"
-#include "sched/job/spec/spec.h"
+#include "sched/shared/auth/principal.h"
+#include "sched/shared/calendar/next_runs.h"
+#include "sched/shared/job/file/job_file.h"
+#include "sched/shared/job/spec/spec.h"
 
 struct director;
 

@@ -6,9 +6,9 @@
  * that was stored at `updated_us`. Failures that are committed together count as one. */
 #pragma once
 
-#include "sched/api/problem.h"
 #include "sched/director/model/pending_batch.h"
-#include "sched/job/job.h"
+#include "sched/shared/api/problem.h"
+#include "sched/shared/job/job.h"
 
 struct director;
 

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "sched/director/control/context.h"
-#include "sched/job/records/state_key.h"
+#include "sched/shared/job/records/state_key.h"
 
 bool service_records_read(const struct director *d, const char *name, struct service_record *out)
 {

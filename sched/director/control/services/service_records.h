@@ -3,8 +3,8 @@
 
 #include <stdint.h>
 
-#include "sched/job/file/job_file.h"
-#include "sched/job/file/service.h"
+#include "sched/shared/job/file/job_file.h"
+#include "sched/shared/job/file/service.h"
 
 struct director;
 

@@ -23,7 +23,7 @@
 #include "sched/director/control/workers/worker_admin.h"
 #include "sched/director/control/workers/worker_command.h"
 #include "sched/director/control/workers/worker_registry.h"
-#include "sched/state/schema_version.h"
+#include "sched/shared/state/schema_version.h"
 
 /* Discard what an earlier epoch learned from attach requests. Another director may have served
  * since. */

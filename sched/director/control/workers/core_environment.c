@@ -4,8 +4,8 @@
 #include <inttypes.h>
 
 #include "core/base/minmax.h"
-#include "sched/job/spec/variables.h"
-#include "sched/proto/exec/slurm_job.h"
+#include "sched/shared/job/spec/variables.h"
+#include "sched/shared/proto/exec/slurm_job.h"
 
 /* The launchers of Slurm and multi-node jobs divide the cores among their processes. */
 static bool chooses_own_threads(const struct job_spec *spec, struct bytes command)

@@ -1,7 +1,7 @@
 /* The variables that tell a job how many cores it has. */
 #pragma once
 
-#include "sched/job/launch.h"
+#include "sched/shared/job/launch.h"
 
 /* `worker_cpu_percent` is what the worker offers. `command` is that of the step that starts.
  * `inherited` is the `inherited_env` of the job or of its array. */

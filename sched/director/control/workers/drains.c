@@ -6,7 +6,7 @@
 
 #include "sched/director/control/context.h"
 #include "sched/director/control/workers/worker_registry.h"
-#include "sched/job/records/state_key.h"
+#include "sched/shared/job/records/state_key.h"
 
 #define JOINED_DRAINED_REASON "joined drained"
 

@@ -6,15 +6,15 @@
 #include <sys/param.h>
 
 #include "core/base/text.h"
-#include "sched/auth/owner.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/queue/retry_waits.h"
 #include "sched/director/control/txn.h"
 #include "sched/director/control/workers/announce.h"
 #include "sched/director/control/workers/pause_records.h"
 #include "sched/director/placement/placement.h"
-#include "sched/job/cause_rules.h"
-#include "sched/job/parallel_steps.h"
+#include "sched/shared/auth/owner.h"
+#include "sched/shared/job/cause_rules.h"
+#include "sched/shared/job/parallel_steps.h"
 
 #define QUICK_US        (60 * (uint64_t)SECOND_US)
 #define FAILURES_MIN    3u

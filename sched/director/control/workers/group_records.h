@@ -3,7 +3,7 @@
 
 #include "sched/director/control/module.h"
 #include "sched/director/model/pending_batch.h"
-#include "sched/job/records/state_key.h"
+#include "sched/shared/job/records/state_key.h"
 
 struct director;
 

@@ -7,15 +7,15 @@
 #include "core/base/must.h"
 #include "core/base/text.h"
 #include "core/proto/credentials.h"
-#include "sched/auth/account_records.h"
-#include "sched/auth/owner.h"
-#include "sched/auth/records.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/job_numbers.h"
 #include "sched/director/control/services/service_records.h"
 #include "sched/director/control/txn.h"
-#include "sched/job/gang.h"
-#include "sched/proto/messages/reboot_protocol.h"
+#include "sched/shared/auth/account_records.h"
+#include "sched/shared/auth/owner.h"
+#include "sched/shared/auth/records.h"
+#include "sched/shared/job/gang.h"
+#include "sched/shared/proto/messages/reboot_protocol.h"
 
 #define AUDIT_REPEAT_US UINT64_C(10000000)
 

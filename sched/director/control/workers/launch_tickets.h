@@ -2,9 +2,9 @@
 #pragma once
 
 #include "sched/director/control/module.h"
-#include "sched/proto/messages/hook_order.h"
-#include "sched/proto/messages/launch_ticket.h"
-#include "sched/proto/messages/worker_protocol.h"
+#include "sched/shared/proto/messages/hook_order.h"
+#include "sched/shared/proto/messages/launch_ticket.h"
+#include "sched/shared/proto/messages/worker_protocol.h"
 
 struct director;
 struct job;

@@ -22,7 +22,7 @@
 
 #include "sched/director/control/module.h"
 #include "sched/director/model/worker_table.h"
-#include "sched/proto/messages/lease_terms.h"
+#include "sched/shared/proto/messages/lease_terms.h"
 
 struct director;
 

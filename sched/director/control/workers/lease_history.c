@@ -7,7 +7,7 @@
 #include "sched/director/control/context.h"
 #include "sched/director/control/workers/outage_grace.h"
 #include "sched/director/model/worker_group.h"
-#include "sched/state/schema_version.h"
+#include "sched/shared/state/schema_version.h"
 
 #define UNKNOWN_US UINT64_MAX
 /* Older state lacks the record, however long its attempts have run. */

@@ -35,7 +35,7 @@ void leases_extend(struct director *d, struct worker_entry *worker);
 /* The same for an assignment, which also gives the worker the time to ask for the job's own lease. */
 void leases_extend_for(struct director *d, const struct job_entry *entry);
 
-/* Whether the assigned attempt counts by its job's own lease (sched/proto/messages/own_lease.h). */
+/* Whether the assigned attempt counts by its job's own lease (sched/shared/proto/messages/own_lease.h). */
 bool leases_is_own(const struct job_entry *entry);
 
 /* When an assigned attempt has certainly ended, unless it has on_lost = hold or gets a renewal. */

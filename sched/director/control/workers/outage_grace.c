@@ -4,7 +4,7 @@
 #include <sys/param.h>
 
 #include "sched/director/control/context.h"
-#include "sched/job/records/state_key.h"
+#include "sched/shared/job/records/state_key.h"
 
 struct outage_grace_state {
 	struct grace_terms committed;

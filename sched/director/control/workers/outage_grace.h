@@ -20,7 +20,7 @@
 
 #include "sched/director/control/module.h"
 #include "sched/director/model/job_index.h"
-#include "sched/job/records/grace_record.h"
+#include "sched/shared/job/records/grace_record.h"
 
 struct director;
 

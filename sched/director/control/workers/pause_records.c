@@ -4,9 +4,9 @@
 #include <stdio.h>
 
 #include "core/base/bytes_ops.h"
-#include "sched/auth/records.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/role/failover.h"
+#include "sched/shared/auth/records.h"
 
 static struct state_key key_of(const struct pause_record *record)
 {

@@ -17,7 +17,7 @@
 #include "sched/director/control/workers/launch_tickets.h"
 #include "sched/director/control/workers/worker_problems.h"
 #include "sched/director/control/workers/worker_registry.h"
-#include "sched/proto/messages/reboot_protocol.h"
+#include "sched/shared/proto/messages/reboot_protocol.h"
 
 /* A reboot takes minutes, so polling is soon enough for everything that it waits for. */
 #define POLL_US         UINT64_C(500000)

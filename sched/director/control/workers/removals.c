@@ -4,7 +4,7 @@
 #include "core/base/codec.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/role/standbys.h"
-#include "sched/job/records/state_key.h"
+#include "sched/shared/job/records/state_key.h"
 
 struct removal {
 	uint64_t removed_us;

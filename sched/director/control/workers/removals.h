@@ -1,6 +1,6 @@
 /* The records of schedulers that were removed or have left, under the key `removed/` + id.
  *
- * While a scheduler has one, no other waits for its files (sched/transfer/schedulers.c). The director
+ * While a scheduler has one, no other waits for its files (sched/files/transfer/schedulers.c). The director
  * deletes it if the node returns. A worker needs none, because its removal deletes its own record. */
 #pragma once
 

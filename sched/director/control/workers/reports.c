@@ -28,7 +28,7 @@
 #include "sched/director/control/workers/slot_limits.h"
 #include "sched/director/control/workers/worker_admin.h"
 #include "sched/director/control/workers/worker_command.h"
-#include "sched/proto/end_reason.h"
+#include "sched/shared/proto/end_reason.h"
 
 struct deferred_report {
 	struct peer peer;

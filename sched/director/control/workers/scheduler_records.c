@@ -4,12 +4,12 @@
 #include <string.h>
 
 #include "core/base/codec.h"
-#include "sched/api/sole_files.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/role/wall_clock.h"
 #include "sched/director/control/txn.h"
 #include "sched/director/control/workers/removals.h"
-#include "sched/job/records/state_key.h"
+#include "sched/shared/api/sole_files.h"
+#include "sched/shared/job/records/state_key.h"
 
 #define RECHECK_US (10 * SECOND_US)
 /* Further records of schedulers that are down expire at once. */

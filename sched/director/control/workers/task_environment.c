@@ -7,8 +7,8 @@
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/job_numbers.h"
 #include "sched/director/control/txn.h"
-#include "sched/job/parallel_steps.h"
-#include "sched/proto/exec/node_name.h"
+#include "sched/shared/job/parallel_steps.h"
+#include "sched/shared/proto/exec/node_name.h"
 
 /* Below Linux's ephemeral ports. Each job has two, and its number keeps them apart from others'. */
 #define FIRST_PORT  20000u

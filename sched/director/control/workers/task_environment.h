@@ -2,7 +2,7 @@
 #pragma once
 
 #include "sched/director/model/worker_table.h"
-#include "sched/job/launch.h"
+#include "sched/shared/job/launch.h"
 
 struct director;
 

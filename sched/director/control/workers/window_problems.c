@@ -4,9 +4,9 @@
 #include <stdlib.h>
 
 #include "core/base/text.h"
-#include "sched/api/problem.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/workers/windows.h"
+#include "sched/shared/api/problem.h"
 
 /* As in the planner, a job without a timeout is expected to run as long again as it has. */
 static bool is_expected_in(const struct window_job *job, const struct window *window,

@@ -5,7 +5,7 @@
 
 #include "sched/director/control/module.h"
 #include "sched/director/model/window_table.h"
-#include "sched/state/kv.h"
+#include "sched/shared/state/kv.h"
 
 struct director;
 struct job_entry;

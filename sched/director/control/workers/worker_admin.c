@@ -11,7 +11,7 @@
 #include "sched/director/control/workers/worker_command.h"
 #include "sched/director/control/workers/worker_expiry.h"
 #include "sched/director/control/workers/worker_registry.h"
-#include "sched/proto/results/result_moves.h"
+#include "sched/shared/proto/results/result_moves.h"
 
 /* Drain deadlines are wall-clock times, and that clock can jump: check at least this often. */
 #define CLOCK_POLL_US UINT64_C(10000000)

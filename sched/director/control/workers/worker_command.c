@@ -8,7 +8,6 @@
 
 #include "core/base/minmax.h"
 #include "core/base/must.h"
-#include "sched/auth/owner.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/job_attempts.h"
 #include "sched/director/control/jobs/job_numbers.h"
@@ -22,12 +21,13 @@
 #include "sched/director/control/workers/preassign.h"
 #include "sched/director/control/workers/task_environment.h"
 #include "sched/director/model/record_authors.h"
-#include "sched/job/arrays/row_files.h"
-#include "sched/job/launch.h"
-#include "sched/job/records/job_number.h"
-#include "sched/proto/end_reason.h"
-#include "sched/proto/exec/reserved_variables.h"
-#include "sched/proto/exec/slurm_job.h"
+#include "sched/shared/auth/owner.h"
+#include "sched/shared/job/arrays/row_files.h"
+#include "sched/shared/job/launch.h"
+#include "sched/shared/job/records/job_number.h"
+#include "sched/shared/proto/end_reason.h"
+#include "sched/shared/proto/exec/reserved_variables.h"
+#include "sched/shared/proto/exec/slurm_job.h"
 
 /* Without a digest, the attempt only resolves the tag (control/jobs/image_pin.h). */
 static void complete_image(const struct director *d, const struct job *job,

@@ -4,10 +4,10 @@
  * repeats whatever is still needed (attach.h). */
 #pragma once
 
-#include "sched/auth/principal.h"
 #include "sched/director/model/job_index.h"
 #include "sched/director/model/worker_table.h"
-#include "sched/proto/messages/session_protocol.h"
+#include "sched/shared/auth/principal.h"
+#include "sched/shared/proto/messages/session_protocol.h"
 
 struct director;
 

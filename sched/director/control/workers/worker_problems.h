@@ -1,8 +1,8 @@
 /* The problems that the worker table shows. A node reports those of its own machine itself. */
 #pragma once
 
-#include "sched/api/problem.h"
 #include "sched/director/model/worker_table.h"
+#include "sched/shared/api/problem.h"
 
 struct director;
 

@@ -6,8 +6,8 @@
 #include "core/base/must.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/workers/announce.h"
-#include "sched/job/records/state_key.h"
-#include "sched/job/records/worker_record.h"
+#include "sched/shared/job/records/state_key.h"
+#include "sched/shared/job/records/worker_record.h"
 
 void worker_registry_stage(struct director *d, struct worker_entry *worker,
 			   struct pending_batch *batch)

@@ -15,9 +15,9 @@
 #include "cli/job/submit/submit_options.h"
 #include "core/base/text.h"
 #include "net/http/api/limits.h"
-#include "sched/job/file/job_file.h"
-#include "sched/job/spec/attribute.h"
-#include "sched/state/schema_version.h"
+#include "sched/shared/job/file/job_file.h"
+#include "sched/shared/job/spec/attribute.h"
+#include "sched/shared/state/schema_version.h"
 #include "test/unit/net/http/api/fake_exchange.h"
 
 #define FLAGS_MAX (ARGV_MAX + 8u)

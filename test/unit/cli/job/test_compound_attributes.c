@@ -14,7 +14,7 @@
 #include "cli/cmd/commands.h"
 #include "cli/job/files/file_options.h"
 #include "cli/job/submit/submit_options.h"
-#include "sched/job/file/job_file.h"
+#include "sched/shared/job/file/job_file.h"
 #include "test/unit/net/http/api/fake_exchange.h"
 
 #define WORDS_MAX 32u

@@ -10,7 +10,7 @@
 #include <cmocka.h>
 
 #include "core/base/must.h"
-#include "sched/api/output_merge.h"
+#include "sched/shared/api/output_merge.h"
 
 #define ENTRIES 64
 

@@ -13,7 +13,7 @@
 #include "core/base/must.h"
 #include "core/base/rng.h"
 #include "core/proto/rpc.h"
-#include "sched/api/output_merge.h"
+#include "sched/shared/api/output_merge.h"
 #include "sched/worker/output_server.h"
 
 enum { SEEDS = 500, READS_UNDER_WAY = 64, BLOCK = 4096 };
@@ -71,7 +71,7 @@ static void print_cut(void *with, uint32_t stream, uint64_t bytes)
 	assert_true(w->at[stream] <= w->head.gaps[stream].to);
 }
 
-/* As sched/keeper/os/output_watch.c does it. */
+/* As sched/worker/keeper/os/output_watch.c does it. */
 static void look_at_it(struct world *w, bool last)
 {
 	uint64_t size[STREAM_COUNT] = {w->file[0].len, w->file[1].len};

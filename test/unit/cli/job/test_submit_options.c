@@ -11,7 +11,7 @@
 
 #include "cli/cmd/commands.h"
 #include "cli/job/submit/submit_options.h"
-#include "sched/job/spec/submit_request.h"
+#include "sched/shared/job/spec/submit_request.h"
 
 #define JOB_FILE "conf/examples/jobs/hello.job"
 

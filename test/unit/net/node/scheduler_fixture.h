@@ -15,7 +15,7 @@
 #include "core/proto/rpc.h"
 #include "net/node/node.h"
 #include "net/transport/frame.h"
-#include "sched/api/access.h"
+#include "sched/shared/api/access.h"
 
 #define SECOND_US     UINT64_C(1000000)
 #define EPOCH_US      (1800000000 * SECOND_US)

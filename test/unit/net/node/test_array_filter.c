@@ -2,8 +2,8 @@
 #include "test/unit/net/node/scheduler_fixture.h"
 
 #include "core/proto/listing_query.h"
-#include "sched/api/jobs.h"
-#include "sched/api/usage.h"
+#include "sched/shared/api/jobs.h"
+#include "sched/shared/api/usage.h"
 
 /* Sends the encoded arguments with a filter of `len` characters, which names an element. */
 static struct rpc_response call_with_filter(uint8_t method, size_t len)

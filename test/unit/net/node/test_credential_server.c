@@ -1,6 +1,6 @@
 /* Which credentials a scheduler gives to which caller. */
 #include "net/node/credential_server.h"
-#include "sched/api/keys.h"
+#include "sched/shared/api/keys.h"
 #include "test/unit/net/node/scheduler_fixture.h"
 
 static const uint8_t peer_key[32] = {7};

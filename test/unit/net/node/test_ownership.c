@@ -2,12 +2,12 @@
 #include "test/unit/net/node/scheduler_fixture.h"
 
 #include "core/proto/node_rpc.h"
-#include "sched/api/audit.h"
-#include "sched/api/calendar.h"
-#include "sched/api/jobs.h"
-#include "sched/api/services.h"
-#include "sched/job/file/job_file.h"
-#include "sched/proto/messages/output_protocol.h"
+#include "sched/shared/api/audit.h"
+#include "sched/shared/api/calendar.h"
+#include "sched/shared/api/jobs.h"
+#include "sched/shared/api/services.h"
+#include "sched/shared/job/file/job_file.h"
+#include "sched/shared/proto/messages/output_protocol.h"
 
 #define JOB          "[job]\nrun = true\n"
 #define JOB_WITH_ENV JOB "env = KEY=private\n[parameter level]\ndefault = 1\n"

@@ -6,7 +6,7 @@
 
 #include <cmocka.h>
 
-#include "sched/state/schema_version.h"
+#include "sched/shared/state/schema_version.h"
 #include "test/database/cluster.h"
 
 static void batches_are_applied_everywhere_in_order(void **state)

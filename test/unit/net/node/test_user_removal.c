@@ -1,9 +1,9 @@
 /* What the removal of a user revokes, pauses, hands over and names. */
 #include "test/unit/net/node/scheduler_fixture.h"
 
-#include "sched/api/calendar.h"
-#include "sched/api/user_removal.h"
-#include "sched/auth/records.h"
+#include "sched/shared/api/calendar.h"
+#include "sched/shared/api/user_removal.h"
+#include "sched/shared/auth/records.h"
 
 #define PASSWORD_HASH                                                                              \
 	"$argon2id$v=19$m=19456,t=2,p=1$aAAAAAAAAAAAAAAAAAAAAA$"                                   \

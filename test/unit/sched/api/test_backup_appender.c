@@ -6,7 +6,7 @@
 
 #include <cmocka.h>
 
-#include "sched/api/backup_appender.h"
+#include "sched/shared/api/backup_appender.h"
 
 #define LINE_COUNT 100000u
 

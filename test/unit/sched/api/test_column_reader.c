@@ -6,10 +6,10 @@
 
 #include <cmocka.h>
 
-#include "sched/api/column_reader.h"
-#include "sched/api/job_columns.h"
-#include "sched/api/launcher_accounts.h"
-#include "sched/proto/exec/exec_options.h"
+#include "sched/shared/api/column_reader.h"
+#include "sched/shared/api/job_columns.h"
+#include "sched/shared/api/launcher_accounts.h"
+#include "sched/shared/proto/exec/exec_options.h"
 
 static void overview_gives_the_state_without_its_remark(void **state)
 {

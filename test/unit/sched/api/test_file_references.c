@@ -6,9 +6,9 @@
 
 #include <cmocka.h>
 
-#include "sched/api/file_references.h"
-#include "sched/job/records/codec.h"
-#include "sched/job/records/state_key.h"
+#include "sched/shared/api/file_references.h"
+#include "sched/shared/job/records/codec.h"
+#include "sched/shared/job/records/state_key.h"
 
 static const struct blob_id first = {.hash = {1}, .size = 10}, second = {.hash = {2}, .size = 20};
 static const struct id worker = {{7}};

@@ -10,8 +10,8 @@
 
 #include "core/base/must.h"
 #include "core/base/rng.h"
-#include "sched/api/job_output.h"
-#include "sched/api/workers.h"
+#include "sched/shared/api/job_output.h"
+#include "sched/shared/api/workers.h"
 
 enum { SEEDS = 3000, RUNS_MAX = 12, WORKERS = 3, SIZE_LIMIT = 300, TAIL_LEN = 40, WINDOW_MAX = 6 };
 

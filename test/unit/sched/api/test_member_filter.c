@@ -9,7 +9,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "sched/api/member_filter.h"
+#include "sched/shared/api/member_filter.h"
 
 static const char *const columns[] = {"id",    "name",    "roles",    "zone",
 				      "state", "+labels", "+version", NULL};

@@ -8,8 +8,8 @@
 #include <cmocka.h>
 
 #include "core/base/rng.h"
-#include "sched/api/health.h"
-#include "sched/api/problem_listing.h"
+#include "sched/shared/api/health.h"
+#include "sched/shared/api/problem_listing.h"
 
 #define SECOND UINT64_C(1000000)
 

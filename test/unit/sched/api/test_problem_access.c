@@ -9,7 +9,7 @@
 #include <cmocka.h>
 
 #include "core/base/rng.h"
-#include "sched/api/problem_access.h"
+#include "sched/shared/api/problem_access.h"
 
 #define SEEDS 50u
 

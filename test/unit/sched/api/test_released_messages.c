@@ -7,13 +7,13 @@
 
 #include <cmocka.h>
 
-#include "sched/api/access.h"
-#include "sched/api/backup.h"
-#include "sched/api/files.h"
-#include "sched/api/groups.h"
-#include "sched/api/invites.h"
-#include "sched/api/jobs.h"
-#include "sched/api/keys.h"
+#include "sched/shared/api/access.h"
+#include "sched/shared/api/backup.h"
+#include "sched/shared/api/files.h"
+#include "sched/shared/api/groups.h"
+#include "sched/shared/api/invites.h"
+#include "sched/shared/api/jobs.h"
+#include "sched/shared/api/keys.h"
 
 #define ZEROS_15 "\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0"
 /* An id or a hash of which only the first byte is set. */

@@ -6,7 +6,7 @@
 
 #include <cmocka.h>
 
-#include "sched/api/output_attempts.h"
+#include "sched/shared/api/output_attempts.h"
 
 struct world {
 	struct output_selection selection;

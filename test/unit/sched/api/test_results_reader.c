@@ -7,7 +7,7 @@
 #include <cmocka.h>
 
 #include "core/base/minmax.h"
-#include "sched/api/results_reader.h"
+#include "sched/shared/api/results_reader.h"
 
 #define TRAILER 1024u
 

@@ -7,7 +7,7 @@
 #include <cmocka.h>
 
 #include "core/base/must.h"
-#include "sched/api/job_output.h"
+#include "sched/shared/api/job_output.h"
 
 struct world {
 	struct job_status status; /* the driver's */

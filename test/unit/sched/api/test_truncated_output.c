@@ -7,7 +7,7 @@
 #include <cmocka.h>
 
 #include "core/base/minmax.h"
-#include "sched/api/output_merge.h"
+#include "sched/shared/api/output_merge.h"
 
 #define REQUESTS_MAX 100u
 

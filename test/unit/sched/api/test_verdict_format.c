@@ -7,11 +7,11 @@
 
 #include <cmocka.h>
 
-#include "sched/api/files.h"
-#include "sched/job/records/codec.h"
-#include "sched/job/records/step_results.h"
-#include "sched/proto/messages/keeper_protocol.h"
-#include "sched/proto/messages/worker_protocol.h"
+#include "sched/shared/api/files.h"
+#include "sched/shared/job/records/codec.h"
+#include "sched/shared/job/records/step_results.h"
+#include "sched/shared/proto/messages/keeper_protocol.h"
+#include "sched/shared/proto/messages/worker_protocol.h"
 #include "sched/worker/spool.h"
 
 #define ZEROS_15 "\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0"

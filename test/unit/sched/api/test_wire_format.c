@@ -8,13 +8,13 @@
 
 #include <cmocka.h>
 
-#include "sched/api/audit.h"
-#include "sched/api/calendar.h"
-#include "sched/api/groups.h"
-#include "sched/api/jobs.h"
-#include "sched/api/role.h"
-#include "sched/api/services.h"
-#include "sched/api/workers.h"
+#include "sched/shared/api/audit.h"
+#include "sched/shared/api/calendar.h"
+#include "sched/shared/api/groups.h"
+#include "sched/shared/api/jobs.h"
+#include "sched/shared/api/role.h"
+#include "sched/shared/api/services.h"
+#include "sched/shared/api/workers.h"
 
 static void expect_and_clear(struct buffer *actual, struct bytes expected)
 {

@@ -10,7 +10,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "sched/archive/create.h"
+#include "sched/files/archive/create.h"
 
 #define FILES                                                                                      \
 	"mkdir -p job/out worker && echo own >job/out/a && echo own >job/out/b && "                \

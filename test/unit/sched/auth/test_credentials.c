@@ -8,9 +8,9 @@
 #include <sodium.h>
 
 #include "core/proto/rpc.h"
-#include "sched/auth/password.h"
-#include "sched/auth/principal.h"
-#include "sched/auth/redact.h"
+#include "sched/shared/auth/password.h"
+#include "sched/shared/auth/principal.h"
+#include "sched/shared/auth/redact.h"
 
 static void only_the_right_password_verifies(void **state)
 {

@@ -8,7 +8,7 @@
 
 #include "core/base/minmax.h"
 #include "core/base/rng.h"
-#include "sched/auth/owner_shares.h"
+#include "sched/shared/auth/owner_shares.h"
 
 enum { SEEDS = 40, CHANGES = 500 };
 

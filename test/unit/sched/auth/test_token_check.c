@@ -6,9 +6,9 @@
 #include <cmocka.h>
 #include <sodium.h>
 
-#include "sched/auth/token_check.h"
-#include "sched/job/records/codec.h"
-#include "sched/proto/exec/job_token.h"
+#include "sched/shared/auth/token_check.h"
+#include "sched/shared/job/records/codec.h"
+#include "sched/shared/proto/exec/job_token.h"
 
 #define KEY_EXPIRY_US 1000u
 

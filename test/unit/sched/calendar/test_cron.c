@@ -12,8 +12,8 @@
 
 #include "core/base/rng.h"
 #include "core/base/text.h"
-#include "sched/calendar/civil.h"
-#include "sched/calendar/cron.h"
+#include "sched/shared/calendar/civil.h"
+#include "sched/shared/calendar/cron.h"
 
 #define NOW INT64_C(1797500000) /* December 2026 */
 

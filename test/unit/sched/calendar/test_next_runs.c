@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-#include "sched/calendar/next_runs.h"
+#include "sched/shared/calendar/next_runs.h"
 
 #define SECOND UINT64_C(1000000)
 #define NOW    INT64_C(1797500040) /* a whole minute */

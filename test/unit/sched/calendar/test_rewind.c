@@ -6,7 +6,7 @@
 
 #include <cmocka.h>
 
-#include "sched/calendar/next_runs.h"
+#include "sched/shared/calendar/next_runs.h"
 
 #define START_S INT64_C(1700000000)
 #define AHEAD_S (START_S + 28800)

@@ -1,8 +1,8 @@
 /* Tests for the director's backup sessions. */
 #include "test/unit/sched/director_talk.h"
 
-#include "sched/api/backup.h"
-#include "sched/state/backup_file.h"
+#include "sched/shared/api/backup.h"
+#include "sched/shared/state/backup_file.h"
 
 #define LARGE_JOB_COUNT 600u
 

@@ -1,5 +1,5 @@
 /* A director's jobs: refused, accepted, assigned, recorded; keys and commits. */
-#include "sched/job/spec/idempotency.h"
+#include "sched/shared/job/spec/idempotency.h"
 #include "test/unit/sched/director_talk.h"
 
 static void who_does_not_direct_answers_ask_again(void **state)

@@ -11,9 +11,9 @@
  * One seed alone: build/debug/test/unit/sched/director/test_director_weather SEED */
 #include <signal.h>
 
-#include "sched/api/files.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/results/file_need.h"
+#include "sched/shared/api/files.h"
 #include "test/unit/sched/director_weather.h"
 
 enum { SEEDS = 200, STEPS = 300, STOPPED_MAX = 100 };

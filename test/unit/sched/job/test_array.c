@@ -7,7 +7,7 @@
 #include <cmocka.h>
 
 #include "core/base/bytes.h"
-#include "sched/job/arrays/array.h"
+#include "sched/shared/job/arrays/array.h"
 
 static void what_is_no_range_is_refused(void **state)
 {

@@ -7,11 +7,11 @@
 
 #include <cmocka.h>
 
-#include "sched/api/jobs.h"
-#include "sched/job/records/codec.h"
-#include "sched/job/records/state_key.h"
-#include "sched/job/records/worker_record.h"
-#include "sched/job/spec/idempotency.h"
+#include "sched/shared/api/jobs.h"
+#include "sched/shared/job/records/codec.h"
+#include "sched/shared/job/records/state_key.h"
+#include "sched/shared/job/records/worker_record.h"
+#include "sched/shared/job/spec/idempotency.h"
 
 #define COMMAND BYTES("\x92\xa2ls\xa1/")
 #define ENV                                                                                        \

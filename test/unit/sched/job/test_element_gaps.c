@@ -6,9 +6,9 @@
 
 #include <cmocka.h>
 
-#include "sched/job/arrays/lines.h"
-#include "sched/job/gang.h"
-#include "sched/job/records/codec.h"
+#include "sched/shared/job/arrays/lines.h"
+#include "sched/shared/job/gang.h"
+#include "sched/shared/job/records/codec.h"
 
 #define PATTERN_COUNT (DOWNLOAD_TEXT_MAX / 2)
 

@@ -7,9 +7,9 @@
 
 #include <cmocka.h>
 
-#include "sched/job/end_cause.h"
-#include "sched/job/gang.h"
-#include "sched/proto/released_texts.h"
+#include "sched/shared/job/end_cause.h"
+#include "sched/shared/job/gang.h"
+#include "sched/shared/proto/released_texts.h"
 
 enum { TASKS = 2 };
 

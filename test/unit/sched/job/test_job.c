@@ -8,7 +8,7 @@
 #include <cmocka.h>
 
 #include "core/proto/rpc.h"
-#include "sched/job/job.h"
+#include "sched/shared/job/job.h"
 
 /* The life of a job once more, written down independently: a row for each state, `x` where it may go. */
 static const struct {

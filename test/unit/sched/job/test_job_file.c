@@ -10,7 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "sched/job/file/job_file.h"
+#include "sched/shared/job/file/job_file.h"
 
 static struct job_file f;
 static char why[JOB_FILE_ERROR_MAX];

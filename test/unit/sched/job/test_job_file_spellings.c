@@ -7,8 +7,8 @@
 
 #include <cmocka.h>
 
-#include "sched/calendar/cron.h"
-#include "sched/job/file/job_file.h"
+#include "sched/shared/calendar/cron.h"
+#include "sched/shared/job/file/job_file.h"
 
 static void parse(const char *text, struct job_file *file)
 {

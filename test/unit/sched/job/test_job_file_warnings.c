@@ -7,8 +7,8 @@
 
 #include <cmocka.h>
 
-#include "sched/job/file/job_file.h"
-#include "sched/job/spec/attribute.h"
+#include "sched/shared/job/file/job_file.h"
+#include "sched/shared/job/spec/attribute.h"
 
 static bool contains(struct bytes text, const char *part)
 {

@@ -7,8 +7,8 @@
 #include <cmocka.h>
 
 #include "core/base/rng.h"
-#include "sched/job/arrays/array.h"
-#include "sched/job/records/job_number.h"
+#include "sched/shared/job/arrays/array.h"
+#include "sched/shared/job/records/job_number.h"
 
 static void numbers_and_ids_are_inverses(void **state)
 {

@@ -6,8 +6,8 @@
 
 #include <cmocka.h>
 
-#include "sched/job/output_verdict.h"
-#include "sched/proto/results/gaps_note.h"
+#include "sched/shared/job/output_verdict.h"
+#include "sched/shared/proto/results/gaps_note.h"
 
 #define ADVICE "; to accept an old file, use --download-optional"
 

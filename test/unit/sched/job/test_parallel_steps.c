@@ -10,9 +10,9 @@
 
 #include "core/base/must.h"
 #include "core/base/rng.h"
-#include "sched/job/parallel_block.h"
-#include "sched/job/parallel_steps.h"
-#include "sched/job/records/codec.h"
+#include "sched/shared/job/parallel_block.h"
+#include "sched/shared/job/parallel_steps.h"
+#include "sched/shared/job/records/codec.h"
 
 enum { STEPS = 5, WORKERS = 3 }; /* the first, three beside each other, the last */
 

@@ -6,8 +6,8 @@
 
 #include <cmocka.h>
 
-#include "sched/job/records/attempt_history.h"
-#include "sched/job/records/result_sources.h"
+#include "sched/shared/job/records/attempt_history.h"
+#include "sched/shared/job/records/result_sources.h"
 
 /* Two parallel steps share a directory. Both are lost on worker 1, and then the first again. */
 static uint32_t list_after_losses(uint8_t last_worker, uint32_t workdir_attempt,

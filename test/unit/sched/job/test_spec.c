@@ -6,7 +6,7 @@
 
 #include <cmocka.h>
 
-#include "sched/job/spec/spec.h"
+#include "sched/shared/job/spec/spec.h"
 
 #define LS BYTES("\x91\xa2ls")
 #define EU                                                                                         \

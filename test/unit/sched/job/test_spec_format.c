@@ -9,7 +9,7 @@
 #include <sodium.h>
 #include <string.h>
 
-#include "sched/job/spec/submit_request.h"
+#include "sched/shared/job/spec/submit_request.h"
 
 #define ARGV_TRUE BYTES("\x91\xa4true")
 

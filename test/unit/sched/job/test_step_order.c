@@ -6,9 +6,9 @@
 
 #include <cmocka.h>
 
-#include "sched/job/parallel_block.h"
-#include "sched/job/records/codec.h"
-#include "sched/job/records/result_sources.h"
+#include "sched/shared/job/parallel_block.h"
+#include "sched/shared/job/records/codec.h"
+#include "sched/shared/job/records/result_sources.h"
 
 #define STEP_COUNT 3u
 

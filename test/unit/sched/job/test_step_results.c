@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-#include "sched/job/records/step_results.h"
+#include "sched/shared/job/records/step_results.h"
 
 static const struct step_result largest = {.state = STEP_FAILED,
 					   .worker = {{0xff}},

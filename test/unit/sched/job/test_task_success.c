@@ -7,8 +7,8 @@
 #include <cmocka.h>
 
 #include "core/base/rng.h"
-#include "sched/job/gang.h"
-#include "sched/job/records/codec.h"
+#include "sched/shared/job/gang.h"
+#include "sched/shared/job/records/codec.h"
 
 struct gang {
 	struct buffer record, steps, results;

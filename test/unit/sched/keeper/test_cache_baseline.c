@@ -5,7 +5,7 @@
 
 #include <cmocka.h>
 
-#include "sched/keeper/cache_baseline.h"
+#include "sched/worker/keeper/cache_baseline.h"
 
 static struct job_size sized(uint64_t amount)
 {

@@ -7,7 +7,7 @@
 
 #include "core/base/limits.h"
 #include "core/base/minmax.h"
-#include "sched/keeper/disk_pressure.h"
+#include "sched/worker/keeper/disk_pressure.h"
 
 #define MIB        (UINT64_C(1) << 20)
 #define TOTAL      (100000 * MIB)

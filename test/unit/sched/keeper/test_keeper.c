@@ -10,8 +10,8 @@
 #include <signal.h>
 
 #include "core/base/must.h"
-#include "sched/keeper/keeper.h"
-#include "sched/proto/messages/keeper_protocol.h"
+#include "sched/shared/proto/messages/keeper_protocol.h"
+#include "sched/worker/keeper/keeper.h"
 
 #define SECOND UINT64_C(1000000)
 

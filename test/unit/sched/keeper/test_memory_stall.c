@@ -5,7 +5,7 @@
 
 #include <cmocka.h>
 
-#include "sched/keeper/memory_stall.h"
+#include "sched/worker/keeper/memory_stall.h"
 
 /* Amounts are in MiB. */
 struct worker {

@@ -8,8 +8,8 @@
 #include <cmocka.h>
 
 #include "core/os/deadline_notice.h"
-#include "sched/keeper/keeper.h"
-#include "sched/proto/messages/keeper_protocol.h"
+#include "sched/shared/proto/messages/keeper_protocol.h"
+#include "sched/worker/keeper/keeper.h"
 
 #define SECOND_US UINT64_C(1000000)
 #define PID       1000

@@ -10,7 +10,7 @@
 #include <stdlib.h>
 
 #include "core/os/tree_removal.h"
-#include "sched/keeper/os/memory_headroom.h"
+#include "sched/worker/keeper/os/memory_headroom.h"
 
 #define V1 "4:memory:/\n0::/\n"
 #define V2 "0::/memory\n"

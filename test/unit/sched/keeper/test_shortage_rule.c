@@ -6,7 +6,7 @@
 #include <cmocka.h>
 
 #include "core/base/rng.h"
-#include "sched/keeper/shortage_rule.h"
+#include "sched/worker/keeper/shortage_rule.h"
 
 #define JOBS_MAX 8u
 #define SEEDS    200000u

@@ -7,8 +7,8 @@
 
 #include <cmocka.h>
 
-#include "sched/keeper/keeper.h"
-#include "sched/proto/messages/keeper_protocol.h"
+#include "sched/shared/proto/messages/keeper_protocol.h"
+#include "sched/worker/keeper/keeper.h"
 
 #define PID 1000
 

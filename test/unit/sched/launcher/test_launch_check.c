@@ -9,8 +9,8 @@
 #include <stdlib.h>
 
 #include "core/proto/identity.h"
-#include "sched/launcher/check.h"
-#include "sched/launcher/used_tickets.h"
+#include "sched/worker/launcher/check.h"
+#include "sched/worker/launcher/used_tickets.h"
 
 #define NOW_S 1000000u
 

@@ -8,9 +8,9 @@
 #include <cmocka.h>
 
 #include "core/proto/identity.h"
-#include "sched/launcher/check.h"
-#include "sched/launcher/used_tickets.h"
-#include "sched/proto/messages/reboot_protocol.h"
+#include "sched/shared/proto/messages/reboot_protocol.h"
+#include "sched/worker/launcher/check.h"
+#include "sched/worker/launcher/used_tickets.h"
 
 #define NOW_S  UINT64_C(1800000000)
 #define SERIAL 42u

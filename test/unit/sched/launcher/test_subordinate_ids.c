@@ -9,8 +9,8 @@
 
 #include "core/base/rng.h"
 #include "core/base/text.h"
-#include "sched/launcher/name_services.h"
-#include "sched/launcher/subordinate_ids.h"
+#include "sched/worker/launcher/name_services.h"
+#include "sched/worker/launcher/subordinate_ids.h"
 
 #define ACCOUNTS 4u
 #define LINES    6u

@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-#include "sched/job/records/codec.h"
+#include "sched/shared/job/records/codec.h"
 
 static const struct {
 	const char *text;

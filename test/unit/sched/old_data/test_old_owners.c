@@ -1,9 +1,9 @@
 /* Keys and jobs that 0.2.0 stored for a local user, whom it knew only by a uid. */
 #include "core/proto/credentials.h"
-#include "sched/auth/account_records.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/workers/launch_tickets.h"
-#include "sched/job/spec/idempotency.h"
+#include "sched/shared/auth/account_records.h"
+#include "sched/shared/job/spec/idempotency.h"
 #include "test/unit/sched/director_talk.h"
 
 #define KEY "k1"

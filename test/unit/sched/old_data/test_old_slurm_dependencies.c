@@ -1,8 +1,8 @@
 /* Slurm jobs keep the rules for dependencies of the release that queued them. */
 #include "core/proto/release.h"
-#include "sched/job/records/codec.h"
-#include "sched/job/spec/dependency.h"
-#include "sched/proto/exec/slurm_job.h"
+#include "sched/shared/job/records/codec.h"
+#include "sched/shared/job/spec/dependency.h"
+#include "sched/shared/proto/exec/slurm_job.h"
 #include "test/unit/sched/director_trace.h"
 
 /* The secret of a Slurm job is an array, whose length tells the clients apart. */

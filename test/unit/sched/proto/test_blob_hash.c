@@ -9,7 +9,7 @@
 #include "core/base/bytes_ops.h"
 #include "core/base/minmax.h"
 #include "core/base/rng.h"
-#include "sched/proto/files/blob_hash.h"
+#include "sched/shared/proto/files/blob_hash.h"
 
 #define ROUNDS   300u
 #define BODY_MAX 3000u

@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-#include "sched/proto/exec/check_rule.h"
+#include "sched/shared/proto/exec/check_rule.h"
 
 #define RUNS 12u
 

@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-#include "sched/proto/messages/config_compat.h"
+#include "sched/shared/proto/messages/config_compat.h"
 
 static void what_only_one_side_knows_is_no_difference(void **state)
 {

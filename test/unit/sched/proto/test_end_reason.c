@@ -7,10 +7,10 @@
 
 #include <cmocka.h>
 
-#include "sched/proto/end_reason.h"
-#include "sched/proto/messages/keeper_protocol.h"
-#include "sched/proto/messages/worker_protocol.h"
-#include "sched/proto/released_texts.h"
+#include "sched/shared/proto/end_reason.h"
+#include "sched/shared/proto/messages/keeper_protocol.h"
+#include "sched/shared/proto/messages/worker_protocol.h"
+#include "sched/shared/proto/released_texts.h"
 
 /* Changing one of these strings breaks rolling upgrades. */
 static const struct {

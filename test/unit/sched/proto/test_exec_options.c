@@ -7,8 +7,8 @@
 #include <cmocka.h>
 
 #include "core/base/bytes.h"
-#include "sched/job/spec/attribute.h"
-#include "sched/proto/exec/exec_options.h"
+#include "sched/shared/job/spec/attribute.h"
+#include "sched/shared/proto/exec/exec_options.h"
 
 #define LS BYTES("\x91\xa2ls")
 

@@ -5,7 +5,7 @@
 
 #include <cmocka.h>
 
-#include "sched/proto/messages/job_authors.h"
+#include "sched/shared/proto/messages/job_authors.h"
 
 enum {
 	ROOT,

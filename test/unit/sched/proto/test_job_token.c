@@ -6,7 +6,7 @@
 #include <cmocka.h>
 #include <sodium.h>
 
-#include "sched/proto/exec/job_token.h"
+#include "sched/shared/proto/exec/job_token.h"
 
 static struct job_token_text example(void)
 {

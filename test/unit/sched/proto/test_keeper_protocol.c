@@ -7,7 +7,7 @@
 #include <cmocka.h>
 
 #include "core/base/must.h"
-#include "sched/proto/messages/keeper_protocol.h"
+#include "sched/shared/proto/messages/keeper_protocol.h"
 
 static const struct attempt first = {.job = {{7}}, .step = 2, .number = 3};
 

@@ -6,7 +6,7 @@
 
 #include <cmocka.h>
 
-#include "sched/proto/exec/output_index.h"
+#include "sched/shared/proto/exec/output_index.h"
 
 #define MS UINT64_C(1000)
 

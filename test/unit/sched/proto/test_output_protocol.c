@@ -9,7 +9,7 @@
 
 #include "core/base/must.h"
 #include "core/base/pack.h"
-#include "sched/proto/messages/output_protocol.h"
+#include "sched/shared/proto/messages/output_protocol.h"
 
 static const struct output_request question = {.attempt = {.job = {{7}}, .step = 1, .number = 2},
 					       .offset = {100, 200},

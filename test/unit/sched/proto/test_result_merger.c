@@ -9,7 +9,7 @@
 #include <cmocka.h>
 
 #include "core/base/bytes_ops.h"
-#include "sched/proto/results/result_merger.h"
+#include "sched/shared/proto/results/result_merger.h"
 
 /* The merger then has room for the headers of four links. */
 #define NAMES_MAX 64u

@@ -6,8 +6,8 @@
 
 #include <cmocka.h>
 
-#include "sched/job/spec/spec.h"
-#include "sched/proto/exec/slurm_job.h"
+#include "sched/shared/job/spec/spec.h"
+#include "sched/shared/proto/exec/slurm_job.h"
 
 #define PARSE(...) parse((const char *const[]){__VA_ARGS__, NULL})
 

@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-#include "sched/proto/messages/worker_protocol.h"
+#include "sched/shared/proto/messages/worker_protocol.h"
 
 static const struct fence fence = {.store = {{1, 2, 3}}, .epoch = {4, 0x123456789abcdef0}};
 static const struct attempt attempt = {.job = {{9, 8, 7}}, .step = 2, .number = 3};

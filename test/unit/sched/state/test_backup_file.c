@@ -7,7 +7,7 @@
 #include <cmocka.h>
 
 #include "core/base/limits.h"
-#include "sched/state/backup_file.h"
+#include "sched/shared/state/backup_file.h"
 
 static const uint8_t key[32] = {1}, other_key[32] = {2}, zeros[BATCH_MAX];
 

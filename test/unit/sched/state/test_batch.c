@@ -7,7 +7,7 @@
 #include <cmocka.h>
 
 #include "core/base/limits.h"
-#include "sched/state/batch.h"
+#include "sched/shared/state/batch.h"
 
 static void fill(struct buffer *out)
 {

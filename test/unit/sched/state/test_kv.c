@@ -9,8 +9,8 @@
 
 #include "core/base/must.h"
 #include "core/base/rng.h"
-#include "sched/state/kv.h"
-#include "sched/state/kv_page.h"
+#include "sched/shared/state/kv.h"
+#include "sched/shared/state/kv_page.h"
 
 static struct bytes number(uint32_t n, char out[16])
 {

@@ -1,6 +1,6 @@
 /* The state's level: its row; who raises it, and when; and who stops before it. */
-#include "sched/job/records/state_key.h"
-#include "sched/state/schema_version.h"
+#include "sched/shared/job/records/state_key.h"
+#include "sched/shared/state/schema_version.h"
 #include "test/unit/sched/director_talk.h"
 
 /* Three successive levels. */

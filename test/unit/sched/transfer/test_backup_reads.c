@@ -6,7 +6,7 @@
 
 #include <cmocka.h>
 
-#include "sched/transfer/internal.h"
+#include "sched/files/transfer/internal.h"
 
 static const struct node_info standby = {.id = {{4}}, .roles = ROLE_SCHEDULER};
 static const struct blob_id blob = {.hash = {1}, .size = 10};

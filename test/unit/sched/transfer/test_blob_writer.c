@@ -8,7 +8,7 @@
 
 #include "core/base/bytes_ops.h"
 #include "core/base/minmax.h"
-#include "sched/transfer/blob_writer.h"
+#include "sched/files/transfer/blob_writer.h"
 
 static enum err list_nothing(void *self, const char *directory,
 			     void (*visit)(void *context, const char *name), void *context)

@@ -6,7 +6,7 @@
 
 #include <cmocka.h>
 
-#include "sched/transfer/blob_writer.h"
+#include "sched/files/transfer/blob_writer.h"
 
 static enum err list_nothing(void *self, const char *directory,
 			     void (*visit)(void *context, const char *name), void *context)

@@ -7,8 +7,8 @@
 #include <cmocka.h>
 
 #include "core/base/rng.h"
-#include "sched/transfer/blob_writer.h"
-#include "sched/transfer/limits.h"
+#include "sched/files/transfer/blob_writer.h"
+#include "sched/files/transfer/limits.h"
 
 enum { SEEDS = 40, UPLOADS = 300, OWNERS = 4, QUOTA = 1000000 };
 

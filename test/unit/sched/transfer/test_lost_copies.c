@@ -6,8 +6,8 @@
 
 #include <cmocka.h>
 
-#include "sched/job/records/state_key.h"
-#include "sched/transfer/ledger.h"
+#include "sched/files/transfer/ledger.h"
+#include "sched/shared/job/records/state_key.h"
 
 #define EXCHANGES_MAX 100u
 

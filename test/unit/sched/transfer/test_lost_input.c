@@ -7,7 +7,7 @@
 #include <cmocka.h>
 #include <sodium.h>
 
-#include "sched/transfer/internal.h"
+#include "sched/files/transfer/internal.h"
 
 static const struct id self = {{1}}, first_job = {{2}}, second_job = {{3}};
 static const struct node_info scheduler = {.id = {{4}}, .roles = ROLE_SCHEDULER};

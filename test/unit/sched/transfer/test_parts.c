@@ -10,13 +10,13 @@
 
 #include "core/base/bytes_ops.h"
 #include "core/base/must.h"
-#include "sched/job/records/codec.h"
-#include "sched/job/records/state_key.h"
-#include "sched/job/spec/submit_request.h"
-#include "sched/proto/files/blob_parts.h"
-#include "sched/proto/files/pack_head.h"
-#include "sched/transfer/limits.h"
-#include "sched/transfer/transfer.h"
+#include "sched/files/transfer/limits.h"
+#include "sched/files/transfer/transfer.h"
+#include "sched/shared/job/records/codec.h"
+#include "sched/shared/job/records/state_key.h"
+#include "sched/shared/job/spec/submit_request.h"
+#include "sched/shared/proto/files/blob_parts.h"
+#include "sched/shared/proto/files/pack_head.h"
 
 #define FILES_MAX   16u
 #define ADMITTED    (-1)

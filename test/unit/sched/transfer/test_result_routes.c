@@ -7,8 +7,8 @@
 
 #include <cmocka.h>
 
-#include "sched/proto/messages/output_protocol.h"
-#include "sched/transfer/internal.h"
+#include "sched/files/transfer/internal.h"
+#include "sched/shared/proto/messages/output_protocol.h"
 
 enum node { NO_NODE, FIRST_STANDBY, SECOND_STANDBY, WORKER };
 

@@ -7,8 +7,8 @@
 
 #include <cmocka.h>
 
-#include "sched/job/records/state_key.h"
-#include "sched/transfer/internal.h"
+#include "sched/files/transfer/internal.h"
+#include "sched/shared/job/records/state_key.h"
 
 #define ONE_DAY_US (86400 * SECOND_US)
 #define DEDICATED  3u /* has no worker */

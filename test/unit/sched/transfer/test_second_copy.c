@@ -8,7 +8,7 @@
 #include <cmocka.h>
 #include <sodium.h>
 
-#include "sched/transfer/internal.h"
+#include "sched/files/transfer/internal.h"
 
 static const struct id full = {{2}}, holder = {{3}};
 static const struct blob_id upload = {.hash = {1}, .size = 10};

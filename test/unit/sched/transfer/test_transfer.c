@@ -7,10 +7,10 @@
 #include <cmocka.h>
 #include <sodium.h>
 
-#include "sched/job/records/codec.h"
-#include "sched/job/records/state_key.h"
-#include "sched/transfer/limits.h"
-#include "sched/transfer/transfer.h"
+#include "sched/files/transfer/limits.h"
+#include "sched/files/transfer/transfer.h"
+#include "sched/shared/job/records/codec.h"
+#include "sched/shared/job/records/state_key.h"
 
 #define QUOTA       10u
 #define NO_RESPONSE (-1)

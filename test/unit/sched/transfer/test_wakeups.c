@@ -7,9 +7,9 @@
 #include <cmocka.h>
 #include <sodium.h>
 
-#include "sched/proto/files/blob_parts.h"
-#include "sched/transfer/part_list.h"
-#include "sched/transfer/results.h"
+#include "sched/files/transfer/part_list.h"
+#include "sched/files/transfer/results.h"
+#include "sched/shared/proto/files/blob_parts.h"
 
 static const struct id self = {{1}}, job = {{2}};
 static const struct blob_id stored = {.hash = {1}, .size = 10}, missing = {.hash = {2}, .size = 10};

@@ -6,7 +6,7 @@
 
 #include <cmocka.h>
 
-#include "sched/api/problem.h"
+#include "sched/shared/api/problem.h"
 #include "sched/worker/internal.h"
 
 #define SECOND INT64_C(1000000)

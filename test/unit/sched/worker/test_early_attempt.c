@@ -1,6 +1,6 @@
 /* The command of an early start runs only when, and as, it would have run after waiting for its
  * input. */
-#include "sched/proto/end_reason.h"
+#include "sched/shared/proto/end_reason.h"
 #include "test/unit/sched/worker_world.h"
 
 #define PART_COUNT   1000u

@@ -1,7 +1,7 @@
 /* The deadline that a worker lists in an outage is when its keeper stops the job. */
 #include "core/base/rng.h"
 #include "core/proto/fetch.h"
-#include "sched/api/problem.h"
+#include "sched/shared/api/problem.h"
 #include "test/unit/sched/worker_world.h"
 
 #define TERM  4u

@@ -10,8 +10,8 @@
 #include "core/base/bytes_ops.h"
 #include "core/base/minmax.h"
 #include "core/base/rng.h"
-#include "sched/proto/exec/spool_path.h"
-#include "sched/proto/results/results_footer.h"
+#include "sched/shared/proto/exec/spool_path.h"
+#include "sched/shared/proto/results/results_footer.h"
 #include "sched/worker/output_export.h"
 
 #define SEEDS             60u

@@ -1,5 +1,5 @@
 /* How a worker's agent ends: its jobs go on without it, or end before it does. */
-#include "sched/proto/messages/keeper_protocol.h"
+#include "sched/shared/proto/messages/keeper_protocol.h"
 #include "test/unit/sched/worker_world.h"
 
 static struct lease_request last_ask(struct world *w)

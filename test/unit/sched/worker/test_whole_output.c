@@ -17,8 +17,8 @@
 #include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "core/base/rng.h"
-#include "sched/api/job_output.h"
-#include "sched/keeper/output_limit.h"
+#include "sched/shared/api/job_output.h"
+#include "sched/worker/keeper/output_limit.h"
 #include "sched/worker/output_server.h"
 
 #define MIB           (UINT64_C(1) << 20)

@@ -1,5 +1,5 @@
 /* Who follows an attempt's output. */
-#include "sched/proto/messages/output_protocol.h"
+#include "sched/shared/proto/messages/output_protocol.h"
 #include "sched/worker/output_server.h"
 #include "test/unit/sched/worker_world.h"
 

@@ -8,10 +8,10 @@
 
 #include "net/http/api/operations.h"
 #include "net/http/api/value.h"
-#include "sched/api/groups.h"
-#include "sched/api/job_output.h"
-#include "sched/api/jobs.h"
-#include "sched/proto/messages/output_protocol.h"
+#include "sched/shared/api/groups.h"
+#include "sched/shared/api/job_output.h"
+#include "sched/shared/api/jobs.h"
+#include "sched/shared/proto/messages/output_protocol.h"
 #include "test/unit/net/http/api/fake_exchange.h"
 
 #define JOB(fields) "POST /v1/jobs\n{'command':['true']" fields "}"

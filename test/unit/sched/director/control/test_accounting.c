@@ -1,8 +1,8 @@
 /* Usage totals: how attempts are counted, and what merging and listing do with them. */
 #include "core/proto/listing_query.h"
-#include "sched/api/column_reader.h"
-#include "sched/api/usage.h"
-#include "sched/job/records/attempt_history.h"
+#include "sched/shared/api/column_reader.h"
+#include "sched/shared/api/usage.h"
+#include "sched/shared/job/records/attempt_history.h"
 #include "test/unit/sched/director_trace.h"
 
 #define DAY_US  (USAGE_DAY_MS * 1000)

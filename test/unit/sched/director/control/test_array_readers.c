@@ -1,8 +1,8 @@
 /* An array waits for a client that has fallen behind with its elements' output. */
-#include "sched/api/column_reader.h"
-#include "sched/api/files.h"
-#include "sched/api/job_columns.h"
 #include "sched/director/control/context.h"
+#include "sched/shared/api/column_reader.h"
+#include "sched/shared/api/files.h"
+#include "sched/shared/api/job_columns.h"
 #include "test/unit/sched/director_talk.h"
 
 #define OWNER      1000u

@@ -1,6 +1,6 @@
 /* Arrays: one record, and elements that come to be when they begin. */
-#include "sched/api/files.h"
-#include "sched/job/spec/dependency.h"
+#include "sched/shared/api/files.h"
+#include "sched/shared/job/spec/dependency.h"
 #include "test/unit/sched/director_talk.h"
 
 static struct world *upgraded(void)

@@ -1,5 +1,5 @@
 /* An attempt that may have run is not requeued as if it had been refused. */
-#include "sched/api/workers.h"
+#include "sched/shared/api/workers.h"
 #include "test/unit/sched/director_trace.h"
 
 static void attempt_that_its_worker_can_no_longer_run_is_lost(void **state)

@@ -1,6 +1,6 @@
 /* Calendar entries under a director whose wall clock is set back. */
-#include "sched/api/calendar.h"
-#include "sched/job/records/state_key.h"
+#include "sched/shared/api/calendar.h"
+#include "sched/shared/job/records/state_key.h"
 #include "test/unit/sched/director_talk.h"
 
 #define HOUR_US  (UINT64_C(3600) * SECOND)

@@ -2,10 +2,10 @@
 #include <sodium.h>
 
 #include "core/proto/credentials.h"
-#include "sched/api/groups.h"
-#include "sched/api/invites.h"
-#include "sched/auth/certified_record.h"
 #include "sched/director/control/access/certified_labels.h"
+#include "sched/shared/api/groups.h"
+#include "sched/shared/api/invites.h"
+#include "sched/shared/auth/certified_record.h"
 #include "test/unit/sched/director_trace.h"
 
 #define PAYMENTS "certified:tier:payments"

@@ -1,6 +1,6 @@
 /* A change that is sent again with its idempotency key takes effect once. */
 #include "core/base/rng.h"
-#include "sched/job/spec/idempotency.h"
+#include "sched/shared/job/spec/idempotency.h"
 #include "test/unit/sched/director_trace.h"
 
 #define SEEDS 200

@@ -1,5 +1,5 @@
 /* An array that depends on another, index by index. */
-#include "sched/job/spec/dependency.h"
+#include "sched/shared/job/spec/dependency.h"
 #include "test/unit/sched/director_trace.h"
 
 static struct id submit_array(struct world *w, const struct id *after)

@@ -1,5 +1,5 @@
 /* Jobs that wait for the end of others. */
-#include "sched/job/spec/dependency.h"
+#include "sched/shared/job/spec/dependency.h"
 #include "test/unit/sched/director_talk.h"
 
 static struct world *upgraded(void)

@@ -1,7 +1,7 @@
 /* An admin's drain stays with the machine's name until `node enable`. */
 #include "core/base/rng.h"
-#include "sched/api/workers.h"
 #include "sched/director/control/workers/drains.h"
+#include "sched/shared/api/workers.h"
 #include "test/unit/sched/director_trace.h"
 
 #define EXPIRY_S  30u

@@ -1,5 +1,5 @@
 /* An element's priority and timeout each follow its array's, unless `job set` has given it another. */
-#include "sched/api/jobs.h"
+#include "sched/shared/api/jobs.h"
 #include "test/unit/sched/director_queue.h"
 
 static const struct heard_answer *set(struct world *w, struct id job, uint32_t uid,

@@ -2,9 +2,9 @@
  * second follows the first, and each answer is compared with a model that has a job for each index. */
 #include "core/base/rng.h"
 #include "core/proto/listing_query.h"
-#include "sched/api/column_reader.h"
-#include "sched/api/job_columns.h"
-#include "sched/job/spec/dependency.h"
+#include "sched/shared/api/column_reader.h"
+#include "sched/shared/api/job_columns.h"
+#include "sched/shared/job/spec/dependency.h"
 #include "test/unit/sched/director_trace.h"
 
 enum { SIZE = 6, SLOTS = 2, SEEDS = 30, STEPS = 60, DEPENDENTS = 4 };

@@ -1,7 +1,7 @@
 /* How a job has ended is stored, and does not follow from the text of its reason. */
-#include "sched/job/cause_rules.h"
-#include "sched/job/records/codec.h"
-#include "sched/job/spec/dependency.h"
+#include "sched/shared/job/cause_rules.h"
+#include "sched/shared/job/records/codec.h"
+#include "sched/shared/job/spec/dependency.h"
 #include "test/unit/sched/director_queue.h"
 
 static struct job stored(const struct world *w, struct id id)

@@ -1,9 +1,9 @@
 /* Whole workloads on four workers of four slots, of which some fail every job. */
 #define WORLD_WORKERS 4
 
-#include "sched/auth/records.h"
 #include "sched/director/control/queue/wait_reason.h"
 #include "sched/director/control/workers/failing_workers.h"
+#include "sched/shared/auth/records.h"
 #include "test/unit/sched/director_workloads.h"
 
 enum { BROKEN = 3 };

@@ -2,9 +2,9 @@
 
 #include "core/base/pack.h"
 #include "core/proto/listing.h"
-#include "sched/api/audit.h"
 #include "sched/director/model/audit.h"
 #include "sched/director/model/role_codec.h"
+#include "sched/shared/api/audit.h"
 
 #undef stop /* a macro of cmocka 2 */
 

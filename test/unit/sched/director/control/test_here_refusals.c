@@ -1,5 +1,5 @@
 /* A job with `--here` and the workers that have refused it. */
-#include "sched/proto/exec/here.h"
+#include "sched/shared/proto/exec/here.h"
 #include "test/unit/sched/director_trace.h"
 
 #define RETRY_US (UINT64_C(7) * 60 * SECOND)

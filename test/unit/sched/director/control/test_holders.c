@@ -1,7 +1,7 @@
 /* Nodes with the only copy of a result: their expiry. */
-#include "sched/api/files.h"
-#include "sched/api/workers.h"
 #include "sched/director/control/context.h"
+#include "sched/shared/api/files.h"
+#include "sched/shared/api/workers.h"
 #include "test/unit/sched/director_talk.h"
 
 #define EXPIRY_US (UINT64_C(100) * SECOND)

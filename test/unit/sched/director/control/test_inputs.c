@@ -1,8 +1,8 @@
 /* Inputs and the copies of their results: retention, failover and the schema gate. */
-#include "sched/api/files.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/results/result_copies.h"
-#include "sched/job/records/result_copy.h"
+#include "sched/shared/api/files.h"
+#include "sched/shared/job/records/result_copy.h"
 #include "test/unit/sched/director_talk.h"
 
 #define MINUTE  (60 * (uint64_t)SECOND)

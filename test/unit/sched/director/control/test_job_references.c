@@ -3,7 +3,7 @@
 #include "core/base/text.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/admission.h"
-#include "sched/job/records/state_key.h"
+#include "sched/shared/job/records/state_key.h"
 #include "test/unit/sched/director_plan.h"
 
 enum { SEEDS = 6, SUBMISSIONS = 70, ELEMENTS = 2, NUMBERS_MAX = SUBMISSIONS * (1 + ELEMENTS) };

@@ -7,11 +7,11 @@
 #include <sodium.h>
 
 #include "core/proto/credentials.h"
-#include "sched/auth/account_records.h"
-#include "sched/auth/records.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/workers/launch_tickets.h"
-#include "sched/job/file/service.h"
+#include "sched/shared/auth/account_records.h"
+#include "sched/shared/auth/records.h"
+#include "sched/shared/job/file/service.h"
 
 #define PASSWORD_HASH                                                                              \
 	"$argon2id$v=19$m=19456,t=2,p=1$aAAAAAAAAAAAAAAAAAAAAA$"                                   \

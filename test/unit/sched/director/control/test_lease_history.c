@@ -1,9 +1,9 @@
 /* A lost attempt is charged until its lease ended, however late the loss is noticed. */
 #include "sched/director/control/context.h"
 #include "sched/director/control/workers/lease_history.h"
-#include "sched/job/records/attempt_history.h"
-#include "sched/job/records/codec.h"
-#include "sched/job/records/grace_record.h"
+#include "sched/shared/job/records/attempt_history.h"
+#include "sched/shared/job/records/codec.h"
+#include "sched/shared/job/records/grace_record.h"
 #include "test/unit/sched/director_trace.h"
 
 #define MINUTE_US (60 * (uint64_t)SECOND)

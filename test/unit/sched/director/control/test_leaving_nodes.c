@@ -1,8 +1,8 @@
 /* Nodes that leave: the retries of their moves, and the records of removed schedulers. */
 #include "sched/director/control/context.h"
 #include "sched/director/control/workers/removals.h"
-#include "sched/job/records/result_copy.h"
-#include "sched/proto/results/result_moves.h"
+#include "sched/shared/job/records/result_copy.h"
+#include "sched/shared/proto/results/result_moves.h"
 #include "test/unit/sched/director_talk.h"
 
 #define NO_ANSWER MOVE_STATE_COUNT

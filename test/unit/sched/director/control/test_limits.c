@@ -1,5 +1,5 @@
 /* Owners' limits across failed commits and a change of director. */
-#include "sched/api/limits.h"
+#include "sched/shared/api/limits.h"
 #include "test/unit/sched/director_trace.h"
 
 static void set_default(struct world *w, enum limit_kind kind, uint64_t value)

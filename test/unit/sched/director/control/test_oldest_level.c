@@ -1,6 +1,6 @@
 /* A director raises state below SCHEMA_OLDEST with its first batch, unless a live node cannot follow. */
 #include "sched/director/model/audit.h"
-#include "sched/job/records/state_key.h"
+#include "sched/shared/job/records/state_key.h"
 #include "test/unit/sched/director_talk.h"
 
 #define STORED_LEVEL 6u

@@ -1,7 +1,7 @@
 /* The director's copies of the output of workers that leave: their queue, their room and their audit. */
 #include "sched/director/control/context.h"
-#include "sched/job/records/result_copy.h"
-#include "sched/proto/results/result_moves.h"
+#include "sched/shared/job/records/result_copy.h"
+#include "sched/shared/proto/results/result_moves.h"
 #include "test/unit/sched/director_talk.h"
 
 /* More than the director queues. */

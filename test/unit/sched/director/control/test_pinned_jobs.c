@@ -1,6 +1,6 @@
 /* Steps that wait for the worker with their job's workdir, together with reservations and limits. */
-#include "sched/api/groups.h"
-#include "sched/api/limits.h"
+#include "sched/shared/api/groups.h"
+#include "sched/shared/api/limits.h"
 #include "test/unit/sched/director_trace.h"
 
 #define MINUTE_MS 60000u

@@ -1,5 +1,5 @@
 /* The director's entries of the problem list follow the state of its workers and its queue. */
-#include "sched/api/problem.h"
+#include "sched/shared/api/problem.h"
 #include "test/unit/sched/director_trace.h"
 
 /* `expected` has the kinds in the list's order, each followed by a space. */

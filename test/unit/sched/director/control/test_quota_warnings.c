@@ -1,7 +1,7 @@
 /* A problem names an owner at four fifths of a quota for files or their records, before any job waits. */
-#include "sched/api/files.h"
-#include "sched/api/problem.h"
-#include "sched/proto/results/result_checks.h"
+#include "sched/shared/api/files.h"
+#include "sched/shared/api/problem.h"
+#include "sched/shared/proto/results/result_checks.h"
 #include "test/unit/sched/director_talk.h"
 
 #define STATE_SIZE (512u << 10)

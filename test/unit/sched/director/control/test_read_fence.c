@@ -1,10 +1,10 @@
 /* Only a director that still leads may refuse a request for good. */
-#include "sched/api/calendar.h"
-#include "sched/api/groups.h"
-#include "sched/api/limits.h"
-#include "sched/api/role.h"
-#include "sched/api/services.h"
-#include "sched/proto/messages/session_protocol.h"
+#include "sched/shared/api/calendar.h"
+#include "sched/shared/api/groups.h"
+#include "sched/shared/api/limits.h"
+#include "sched/shared/api/role.h"
+#include "sched/shared/api/services.h"
+#include "sched/shared/proto/messages/session_protocol.h"
 #include "test/unit/sched/director_trace.h"
 
 static const struct question {

@@ -1,8 +1,8 @@
 /* What a reboot waits for, and what it leaves of an admin's drain. */
 #include "core/proto/credentials.h"
-#include "sched/api/reboots.h"
-#include "sched/api/workers.h"
 #include "sched/director/control/context.h"
+#include "sched/shared/api/reboots.h"
+#include "sched/shared/api/workers.h"
 #include "test/unit/sched/director_talk.h"
 
 #define ADMIN_UID       1234u

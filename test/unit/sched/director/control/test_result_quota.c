@@ -1,9 +1,9 @@
 /* The records of needed results stay in a state that is nearly full, and make new jobs wait. */
-#include "sched/api/files.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/queue/wait_reason.h"
 #include "sched/director/control/reply.h"
-#include "sched/job/records/result_copy.h"
+#include "sched/shared/api/files.h"
+#include "sched/shared/job/records/result_copy.h"
 #include "test/unit/sched/director_talk.h"
 
 #define STATE_SIZE  (256u << 10)

@@ -1,10 +1,10 @@
 /* The rule for keeping results, in jobs that run more than once. */
-#include "sched/api/files.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/results/result_records.h"
-#include "sched/job/records/result_copy.h"
-#include "sched/proto/messages/output_protocol.h"
-#include "sched/proto/results/result_checks.h"
+#include "sched/shared/api/files.h"
+#include "sched/shared/job/records/result_copy.h"
+#include "sched/shared/proto/messages/output_protocol.h"
+#include "sched/shared/proto/results/result_checks.h"
 #include "test/unit/sched/director_talk.h"
 
 #define HOUR (UINT64_C(3600) * SECOND)

@@ -1,7 +1,7 @@
 /* How long an owner needs results: until they are fetched, or for a term in running time. */
-#include "sched/api/files.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/results/file_need.h"
+#include "sched/shared/api/files.h"
 #include "test/unit/sched/director_talk.h"
 
 #define MINUTE (UINT64_C(60) * SECOND)

@@ -1,9 +1,9 @@
 /* The director applies each worker's quota for results from the jobs' records. */
-#include "sched/api/files.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/queue/wait_reason.h"
 #include "sched/director/control/results/result_usage.h"
-#include "sched/proto/results/result_checks.h"
+#include "sched/shared/api/files.h"
+#include "sched/shared/proto/results/result_checks.h"
 #include "test/unit/sched/director_talk.h"
 
 #define MIB       (UINT64_C(1) << 20)

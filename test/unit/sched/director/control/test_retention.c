@@ -1,5 +1,5 @@
 /* Retention of ended jobs, idempotency keys and lists of lines. */
-#include "sched/job/spec/dependency.h"
+#include "sched/shared/job/spec/dependency.h"
 #include "test/unit/sched/director_talk.h"
 
 #define MINUTE    (60 * (uint64_t)SECOND)

@@ -1,8 +1,8 @@
 /* What a new director knows of a scheduler that is down. */
-#include "sched/api/sole_files.h"
-#include "sched/api/workers.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/workers/scheduler_records.h"
+#include "sched/shared/api/sole_files.h"
+#include "sched/shared/api/workers.h"
 #include "test/unit/sched/director_talk.h"
 
 #define KEEP_US (UINT64_C(200) * SECOND)

@@ -2,9 +2,9 @@
 #include <signal.h>
 #include <sys/param.h>
 
-#include "sched/job/end_cause.h"
-#include "sched/job/records/attempt_history.h"
-#include "sched/job/records/codec.h"
+#include "sched/shared/job/end_cause.h"
+#include "sched/shared/job/records/attempt_history.h"
+#include "sched/shared/job/records/codec.h"
 #include "test/unit/sched/director_queue.h"
 
 #define SLOTS 8u

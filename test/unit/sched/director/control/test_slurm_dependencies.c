@@ -1,7 +1,7 @@
 /* What a job that can no longer meet its dependencies means for the jobs that wait for it. */
 #include "core/base/rng.h"
-#include "sched/job/spec/dependency.h"
-#include "sched/proto/exec/slurm_job.h"
+#include "sched/shared/job/spec/dependency.h"
+#include "sched/shared/proto/exec/slurm_job.h"
 #include "test/unit/sched/director_trace.h"
 
 enum { JOBS = 12, SEEDS = 40 };

@@ -1,6 +1,6 @@
 /* The policy in the store: who writes it first, and what a change does to leases. */
 #include "core/config/policy.h"
-#include "sched/api/policy.h"
+#include "sched/shared/api/policy.h"
 #include "test/unit/sched/director_trace.h"
 
 static const struct wanted restartable = {.on_lost = ON_LOST_RESTART};

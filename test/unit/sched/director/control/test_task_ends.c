@@ -2,7 +2,7 @@
 #define WORLD_WORKERS 3
 
 #include "sched/director/control/txn.h"
-#include "sched/job/records/attempt_history.h"
+#include "sched/shared/job/records/attempt_history.h"
 #include "test/unit/sched/director_queue.h"
 
 static void end_task(struct world *w, struct id job, uint32_t rank)

@@ -1,9 +1,9 @@
 /* An array's unread output is needed for a term, and the records of its elements have a quota. */
-#include "sched/api/files.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/queue/wait_reason.h"
 #include "sched/director/control/results/file_need.h"
 #include "sched/director/control/txn.h"
+#include "sched/shared/api/files.h"
 #include "test/unit/sched/director_talk.h"
 
 #define STATE_SIZE (256u << 10)

@@ -1,7 +1,7 @@
 /* A live node that is older than the oldest peer is a problem of its own, from the first check on. */
 #include "core/proto/release.h"
-#include "sched/api/problem.h"
 #include "sched/director/control/context.h"
+#include "sched/shared/api/problem.h"
 #include "test/unit/sched/director_trace.h"
 
 #define TOO_OLD "0.5.0"

@@ -1,8 +1,8 @@
 /* The director with a wall clock that steps ahead and is corrected. */
 #include "core/base/clock_step.h"
 #include "sched/director/control/context.h"
-#include "sched/job/records/worker_record.h"
-#include "sched/job/spec/idempotency.h"
+#include "sched/shared/job/records/worker_record.h"
+#include "sched/shared/job/spec/idempotency.h"
 #include "test/unit/sched/director_plan.h"
 
 #define DAY_US        (UINT64_C(86400) * SECOND)

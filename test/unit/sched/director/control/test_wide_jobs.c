@@ -1,7 +1,7 @@
 /* Jobs with several tasks or parallel steps: their results, their place and their size. */
 #define WORLD_WORKERS 4
 
-#include "sched/job/records/attempt_history.h"
+#include "sched/shared/job/records/attempt_history.h"
 #include "test/unit/sched/director_queue.h"
 
 static struct submit_response response_to(struct world *w, uint64_t call)

@@ -1,6 +1,6 @@
 /* Maintenance windows: their requests, and the cases that test/sim/schedule does not draw. */
-#include "sched/api/problem.h"
-#include "sched/api/windows.h"
+#include "sched/shared/api/problem.h"
+#include "sched/shared/api/windows.h"
 #include "test/unit/sched/director_queue.h"
 
 #define MINUTE_US (60 * SECOND)

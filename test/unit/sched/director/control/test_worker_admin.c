@@ -1,7 +1,7 @@
 /* What a person decides about workers, and what becomes of their jobs. */
 #include "core/base/pack.h"
 #include "sched/director/model/audit.h"
-#include "sched/state/schema_version.h"
+#include "sched/shared/state/schema_version.h"
 #include "test/unit/sched/director_talk.h"
 
 static const char same[] = "protocol=1 lease_s=10";

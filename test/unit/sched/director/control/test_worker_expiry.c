@@ -1,6 +1,6 @@
 /* Absent workers: what is recorded, and which of them expire. */
-#include "sched/job/records/state_key.h"
-#include "sched/job/records/worker_record.h"
+#include "sched/shared/job/records/state_key.h"
+#include "sched/shared/job/records/worker_record.h"
 #include "test/unit/sched/director_plan.h"
 
 #define EXPIRY_S  100u

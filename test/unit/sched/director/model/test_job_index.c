@@ -9,8 +9,8 @@
 
 #include "core/base/rng.h"
 #include "sched/director/model/job_index.h"
-#include "sched/job/records/codec.h"
-#include "sched/job/records/state_key.h"
+#include "sched/shared/job/records/codec.h"
+#include "sched/shared/job/records/state_key.h"
 
 enum { JOBS = 300 };
 

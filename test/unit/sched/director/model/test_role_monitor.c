@@ -10,8 +10,8 @@
 
 #include "core/machine/outbox.h"
 #include "sched/director/model/role_monitor.h"
-#include "sched/job/records/codec.h"
-#include "sched/job/records/state_key.h"
+#include "sched/shared/job/records/codec.h"
+#include "sched/shared/job/records/state_key.h"
 
 #define SECOND UINT64_C(1000000)
 #define MS     UINT64_C(1000)

@@ -7,9 +7,9 @@
 
 #include <cmocka.h>
 
-#include "sched/api/jobs.h"
 #include "sched/director/model/waiter.h"
-#include "sched/job/records/codec.h"
+#include "sched/shared/api/jobs.h"
+#include "sched/shared/job/records/codec.h"
 
 static struct waiter waiter(uint8_t job, uint64_t seen, uint64_t until_us)
 {

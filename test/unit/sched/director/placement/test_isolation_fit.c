@@ -1,5 +1,5 @@
 /* A worker that cannot isolate jobs gets only those of its own user. Jobs here are of uid 1000. */
-#include "sched/api/problem.h"
+#include "sched/shared/api/problem.h"
 #include "test/unit/sched/director_trace.h"
 
 #define CAUSE "cannot isolate jobs: no namespaces"

@@ -1,6 +1,6 @@
 /* Reservations and preemption together with limits, arrays and failovers. */
-#include "sched/api/groups.h"
-#include "sched/api/limits.h"
+#include "sched/shared/api/groups.h"
+#include "sched/shared/api/limits.h"
 #include "test/unit/sched/director_trace.h"
 
 #define HOUR_MS 3600000u

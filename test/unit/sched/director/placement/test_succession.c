@@ -1,5 +1,5 @@
 /* Jobs that wait for a limit which equal jobs fill. */
-#include "sched/api/windows.h"
+#include "sched/shared/api/windows.h"
 #include "test/unit/sched/director_queue.h"
 
 static struct world *world_with_alice_at_her_limit(void **state)

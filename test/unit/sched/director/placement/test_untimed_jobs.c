@@ -1,5 +1,5 @@
 /* Jobs without a timeout: the limits of the rules that sim-schedule checks, and their explanations. */
-#include "sched/api/windows.h"
+#include "sched/shared/api/windows.h"
 #include "test/unit/sched/director_queue.h"
 
 #define LONG_RUNNING_S 60u

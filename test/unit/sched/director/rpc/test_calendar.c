@@ -3,12 +3,12 @@
 
 #include "core/base/rng.h"
 #include "core/base/text.h"
-#include "sched/api/calendar.h"
-#include "sched/api/services.h"
-#include "sched/calendar/calendar.h"
-#include "sched/job/file/service.h"
-#include "sched/job/spec/idempotency.h"
-#include "sched/state/schema_version.h"
+#include "sched/shared/api/calendar.h"
+#include "sched/shared/api/services.h"
+#include "sched/shared/calendar/calendar.h"
+#include "sched/shared/job/file/service.h"
+#include "sched/shared/job/spec/idempotency.h"
+#include "sched/shared/state/schema_version.h"
 
 #define SECONDS_MAX 8000
 

@@ -1,6 +1,6 @@
 /* A director and groups of workers: where jobs go, who waits for what, over a change of director too. */
 #include "sched/director/model/worker_group.h"
-#include "sched/state/schema_version.h"
+#include "sched/shared/state/schema_version.h"
 #include "test/unit/sched/director_talk.h"
 
 /* What gossip says of worker `i`, called w`i`. */

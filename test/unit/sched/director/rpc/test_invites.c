@@ -1,7 +1,7 @@
 /* Invites in the director: counting uses over slow and failed commits, refusals and the limit. */
-#include "sched/api/invites.h"
 #include "sched/director/control/access/invites.h"
-#include "sched/state/schema_version.h"
+#include "sched/shared/api/invites.h"
+#include "sched/shared/state/schema_version.h"
 #include "test/unit/sched/director_talk.h"
 
 static struct world *open_new_world(void)

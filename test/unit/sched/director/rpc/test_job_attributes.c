@@ -8,10 +8,10 @@
 #include <cmocka.h>
 
 #include "core/base/bytes_ops.h"
-#include "sched/api/column_reader.h"
-#include "sched/api/job_columns.h"
 #include "sched/director/rpc/job_attributes.h"
-#include "sched/job/spec/attribute.h"
+#include "sched/shared/api/column_reader.h"
+#include "sched/shared/api/job_columns.h"
+#include "sched/shared/job/spec/attribute.h"
 
 static char text[2048];
 

@@ -1,6 +1,6 @@
 /* `job set`, and cancelling an array element that has not started. */
-#include "sched/api/column_reader.h"
-#include "sched/api/job_columns.h"
+#include "sched/shared/api/column_reader.h"
+#include "sched/shared/api/job_columns.h"
 #include "test/unit/sched/director_trace.h"
 
 static struct id submit_array(struct world *w, uint32_t last)

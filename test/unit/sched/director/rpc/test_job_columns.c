@@ -1,6 +1,6 @@
 /* The typed cells of a job. */
-#include "sched/api/column_reader.h"
-#include "sched/api/job_columns.h"
+#include "sched/shared/api/column_reader.h"
+#include "sched/shared/api/job_columns.h"
 #include "test/unit/sched/director_talk.h"
 
 enum { DONE, FAILED, ARRAY, RUNNING, QUEUED, JOB_COUNT };

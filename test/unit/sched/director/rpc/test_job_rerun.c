@@ -1,7 +1,7 @@
 /* A retry that replaces a job's upload. */
-#include "sched/api/job_rerun.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/txn.h"
+#include "sched/shared/api/job_rerun.h"
 #include "test/unit/sched/director_queue.h"
 
 #define OLD_SIZE 100u

@@ -1,5 +1,5 @@
 /* Lists of requests: one commit, and what happens when that fails or a long poll ends. */
-#include "sched/api/request_list.h"
+#include "sched/shared/api/request_list.h"
 #include "test/unit/sched/director_queue.h"
 
 #define JOB_COUNT 3u

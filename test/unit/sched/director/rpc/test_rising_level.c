@@ -1,6 +1,6 @@
 /* A request that needs the next state level is refused for good only while something holds the level. */
 #include "core/proto/rpc_methods.h"
-#include "sched/state/schema_version.h"
+#include "sched/shared/state/schema_version.h"
 
 #define NEW_LEVEL (SCHEMA_OLDEST + 1)
 

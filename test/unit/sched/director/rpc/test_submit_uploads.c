@@ -1,5 +1,5 @@
 /* An owner's limit on stored files applies to new jobs, not to a repeated submission. */
-#include "sched/api/limits.h"
+#include "sched/shared/api/limits.h"
 #include "test/unit/sched/director_trace.h"
 
 enum { UID = 1000, UPLOAD_SIZE = 4096 };

@@ -13,7 +13,7 @@
 
 #include <cmocka.h>
 
-#include "sched/keeper/os/job_memory.h"
+#include "sched/worker/keeper/os/job_memory.h"
 
 static uint32_t count_threads(void)
 {

@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "sched/os/cgroup.h"
+#include "sched/worker/os/cgroup.h"
 
 enum { MEMBERS = 2, MEMBER_LIFETIME_S = 20 };
 

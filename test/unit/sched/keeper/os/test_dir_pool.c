@@ -12,7 +12,7 @@
 #include <unistd.h>
 
 #include "core/base/must.h"
-#include "sched/os/dir_pool.h"
+#include "sched/worker/os/dir_pool.h"
 
 static char root[32], path[96];
 

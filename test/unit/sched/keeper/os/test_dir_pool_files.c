@@ -12,7 +12,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "sched/os/dir_pool.h"
+#include "sched/worker/os/dir_pool.h"
 
 static void short_job_drops_empty_output_files(void **state)
 {

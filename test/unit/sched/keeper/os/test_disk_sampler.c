@@ -6,7 +6,7 @@
 
 #include <cmocka.h>
 
-#include "sched/keeper/os/disk_sampler.h"
+#include "sched/worker/keeper/os/disk_sampler.h"
 
 /* The sampler gives up after a second, which a busy machine may need once. */
 #define TRIES 5

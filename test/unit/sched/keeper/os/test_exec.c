@@ -15,7 +15,7 @@
 #include <unistd.h>
 
 #include "core/os/clock.h"
-#include "sched/proto/messages/keeper_protocol.h"
+#include "sched/shared/proto/messages/keeper_protocol.h"
 #include "test/unit/sched/launch_place.h"
 
 enum { LATE = 200 }; /* one of some hundred was */

@@ -14,7 +14,7 @@
 
 #include <cmocka.h>
 
-#include "sched/os/process_tree.h"
+#include "sched/worker/os/process_tree.h"
 
 /* Exit codes, because cmocka's assertions do not work in a child process. */
 enum outcome { FOUND, MISSED, NOT_HIDDEN, SETUP_FAILED, UNSUPPORTED };

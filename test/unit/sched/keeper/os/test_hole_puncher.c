@@ -14,7 +14,7 @@
 #include <unistd.h>
 
 #include "core/os/fd.h"
-#include "sched/keeper/os/output_watch.h"
+#include "sched/worker/keeper/os/output_watch.h"
 
 enum { MAX_OUTPUT = 64 << 10, WRITE_SIZE = 256 << 10, TIMEOUT_S = 20 };
 

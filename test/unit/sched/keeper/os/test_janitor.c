@@ -15,7 +15,7 @@
 #include <unistd.h>
 
 #include "core/base/must.h"
-#include "sched/keeper/os/janitor.h"
+#include "sched/worker/keeper/os/janitor.h"
 
 #define SECOND_US UINT64_C(1000000)
 

@@ -12,7 +12,7 @@
 #include <unistd.h>
 
 #include "core/os/fd.h"
-#include "sched/spawn/job_dirs.h"
+#include "sched/worker/spawn/job_dirs.h"
 
 static void discard_used_workdir(void)
 {

@@ -21,8 +21,8 @@
 #include "core/os/clock.h"
 #include "core/os/process.h"
 #include "core/os/tree_removal.h"
-#include "sched/keeper/os/job_memory.h"
-#include "sched/os/process_tree.h"
+#include "sched/worker/keeper/os/job_memory.h"
+#include "sched/worker/os/process_tree.h"
 
 #define MIB  (UINT64_C(1) << 20)
 #define SIZE (32 * MIB)

@@ -16,7 +16,7 @@
 #include <cmocka.h>
 
 #include "core/os/fd.h"
-#include "sched/keeper/os/keeper_lock.h"
+#include "sched/worker/keeper/os/keeper_lock.h"
 
 enum word { WORD_MACHINE, WORD_BOOT };
 

@@ -1,6 +1,6 @@
 /* What a keeper promises of each child, and to its agents. */
 #include "core/os/linux_compat.h"
-#include "sched/proto/exec/output_index.h"
+#include "sched/shared/proto/exec/output_index.h"
 #include "test/unit/sched/keeper_world.h"
 
 static uint64_t now_us(void)

@@ -11,8 +11,8 @@
 
 #include <cmocka.h>
 
-#include "sched/keeper/os/children.h"
-#include "sched/os/procfs.h"
+#include "sched/worker/keeper/os/children.h"
+#include "sched/worker/os/procfs.h"
 
 #define ROUNDS 200u
 

@@ -13,7 +13,7 @@
 #include <cmocka.h>
 
 #include "core/os/process.h"
-#include "sched/keeper/os/usage_sampler.h"
+#include "sched/worker/keeper/os/usage_sampler.h"
 
 #define ORPHANS      100u
 #define EXIT_SKIPPED 77

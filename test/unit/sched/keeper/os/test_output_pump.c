@@ -12,7 +12,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "sched/spawn/output_pump.h"
+#include "sched/worker/spawn/output_pump.h"
 
 struct world {
 	char directory[32], out[48], err[48];

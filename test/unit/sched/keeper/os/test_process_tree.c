@@ -13,7 +13,7 @@
 
 #include <cmocka.h>
 
-#include "sched/os/process_tree.h"
+#include "sched/worker/os/process_tree.h"
 
 static int ready[2];
 

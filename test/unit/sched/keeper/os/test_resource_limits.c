@@ -13,9 +13,9 @@
 #include <unistd.h>
 
 #include "core/base/must.h"
-#include "sched/keeper/os/children.h"
-#include "sched/proto/exec/exec_options.h"
-#include "sched/spawn/resource_limits.h"
+#include "sched/shared/proto/exec/exec_options.h"
+#include "sched/worker/keeper/os/children.h"
+#include "sched/worker/spawn/resource_limits.h"
 
 struct tree {
 	char root[64];
@@ -169,7 +169,7 @@ static void a_group_of_a_keeper_that_died_is_not_used_as_it_is(void **state)
 	file(t, "slot-0/cgroup.events", "populated 0\n");
 	children_kill_leftovers("", t->root);
 	assert_int_equal(stat(in(t, "slot-0"), &st), 0);
-	assert_int_equal(st.st_mode & 0777, 0700); /* spent: sched/os/cgroup.h */
+	assert_int_equal(st.st_mode & 0777, 0700); /* spent: sched/worker/os/cgroup.h */
 }
 
 int main(void)

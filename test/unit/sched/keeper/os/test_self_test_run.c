@@ -10,7 +10,7 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
-#include "sched/keeper/os/self_test_run.h"
+#include "sched/worker/keeper/os/self_test_run.h"
 #include "test/unit/sched/launch_place.h"
 
 static struct place place;

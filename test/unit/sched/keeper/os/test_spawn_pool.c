@@ -16,7 +16,7 @@
 #include <unistd.h>
 
 #include "core/os/clock.h"
-#include "sched/keeper/os/spawn_pool.h"
+#include "sched/worker/keeper/os/spawn_pool.h"
 #include "test/unit/sched/launch_place.h"
 
 #define SECOND UINT64_C(1000000)

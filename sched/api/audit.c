@@ -1,6 +1,0 @@
-/* The codec for RPC_AUDIT. */
-#include "sched/api/audit.h"
-
-#include "core/base/codec.h"
-
-CODEC(audit_request, FIELD_U32(limit), ALLOW_TRAILING_BYTES);

@@ -1,8 +1,0 @@
-/* The codecs of RPC_JOB_FIND. */
-#include "sched/api/job_names.h"
-
-#include "core/base/codec.h"
-
-CODEC(job_find_request, FIELD_STR(name));
-
-CODEC(job_find_response, FIELD_STR(reference));

@@ -1,6 +1,0 @@
-/* The codec of the record `fence`. */
-#include "sched/job/records/fence_record.h"
-
-#include "core/base/codec.h"
-
-CODEC(fence_record, FIELD_U64_IN(highest, 0, INT64_MAX));

@@ -1,9 +1,0 @@
-/* Trusts nobody but root. */
-#include "sched/launcher/host/protected_path.h"
-
-#include "sched/os/trusted_path.h"
-
-bool path_is_protected(const char *path)
-{
-	return path_is_trusted(path, (struct path_trust){0});
-}
