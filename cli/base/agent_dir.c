@@ -108,13 +108,14 @@ bool agent_dir_select(const struct config *system, char out[AGENT_DIR_MAX])
 	const bool agent_runs = agent_dir_is_running(out);
 
 	if (system_runs && agent_runs)
-		fail(0, "using your `witan agent`; for this machine's other node, add --socket=%s",
-		     socket);
+		print_notice(
+			"using your `witan agent`; for this machine's other node, add --socket=%s",
+			socket);
 	else if (system_runs)
-		fail(0,
-		     "using this machine's other node, because your `witan agent` is not running; "
-		     "to end this notice, remove the link %s",
-		     out);
+		print_notice("using this machine's other node, because your `witan agent` is not "
+			     "running; "
+			     "to end this notice, remove the link %s",
+			     out);
 	return agent_runs;
 }
 

@@ -12,19 +12,54 @@
 #include "core/base/must.h"
 #include "core/base/text.h"
 
-int fail(int code, const char *format, ...)
+__attribute__((format(printf, 2, 0))) static void print_message(const char *severity,
+								const char *format, va_list args)
 {
-	va_list args;
 	char *text;
+	const int len = vasprintf(&text, format, args);
 
-	va_start(args, format);
-	int len = vasprintf(&text, format, args);
-	va_end(args);
 	must(len >= 0);
 	text_sanitize(text, true); /* the message may quote untrusted text */
 	status_line_before_write(stderr, BYTES("\n"));
-	fprintf(stderr, "witan: %s\n", text);
+	fprintf(stderr, "witan: %s%s\n", severity, text);
 	free(text);
+}
+
+int fail(int code, const char *format, ...)
+{
+	va_list args;
+
+	va_start(args, format);
+	print_message("", format, args);
+	va_end(args);
+	return code;
+}
+
+void print_notice(const char *format, ...)
+{
+	va_list args;
+
+	va_start(args, format);
+	print_message("", format, args);
+	va_end(args);
+}
+
+void print_warning(const char *format, ...)
+{
+	va_list args;
+
+	va_start(args, format);
+	print_message("warning: ", format, args);
+	va_end(args);
+}
+
+int fail_or_warn(int code, const char *format, ...)
+{
+	va_list args;
+
+	va_start(args, format);
+	print_message(code == EXIT_OK ? "warning: " : "", format, args);
+	va_end(args);
 	return code;
 }
 

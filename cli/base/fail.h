@@ -14,6 +14,11 @@ const char *fix_permission_denied(void);
 
 /* Print `witan: MESSAGE` on stderr and return `code`. */
 int fail(int code, const char *format, ...) __attribute__((format(printf, 2, 3)));
+/* The same for a message that is no failure. A warning starts with `witan: warning: `. */
+void print_notice(const char *format, ...) __attribute__((format(printf, 1, 2)));
+void print_warning(const char *format, ...) __attribute__((format(printf, 1, 2)));
+/* Like fail(), but the message is a warning if `code` is EXIT_OK. */
+int fail_or_warn(int code, const char *format, ...) __attribute__((format(printf, 2, 3)));
 /* Store the message in `error`, for the caller to report, and return `code`. */
 int fail_into(char error[CONFIG_ERROR_MAX], int code, const char *format, ...)
 	__attribute__((format(printf, 3, 4)));

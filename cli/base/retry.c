@@ -82,7 +82,7 @@ void retry_report(struct retry *retry, const char *format, ...)
 	va_start(arguments, format);
 	vsnprintf(message, sizeof(message), format, arguments);
 	va_end(arguments);
-	fail(EXIT_OK, "%s", message);
+	print_notice("%s", message);
 }
 
 void retry_pause(enum retry_pace pace)

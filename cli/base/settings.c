@@ -68,7 +68,7 @@ static int load_file(struct config *c, const struct command *command, const char
 		code = EXIT_CONFIG;
 	/* Programs that call sbatch often parse its standard error too. */
 	else if (c->skipped_error[0] && isatty(STDERR_FILENO))
-		fail(0, "warning: %s", c->skipped_error);
+		print_warning("%s", c->skipped_error);
 	return code;
 }
 

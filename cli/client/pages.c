@@ -126,8 +126,8 @@ int pages_read_all(struct pages *pages, struct client *c, struct bytes *listing)
 void pages_warn_of_history(uint64_t history_start_us, uint64_t since_us)
 {
 	if (since_us < history_start_us)
-		fail(0,
-		     "warning: jobs that ended before %s may have left the history; "
-		     "`witan usage` has their totals, and each worker's journal has their ends",
-		     text_time(history_start_us + SECOND_US - 1).s);
+		print_warning(
+			"jobs that ended before %s may have left the history; "
+			"`witan usage` has their totals, and each worker's journal has their ends",
+			text_time(history_start_us + SECOND_US - 1).s);
 }

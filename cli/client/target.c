@@ -154,8 +154,8 @@ static void report_unused_agent(const struct command *root)
 
 	if (root->scope != SCOPE_LOGIN && agent_dir_find(data_dir) &&
 	    agent_dir_is_running(data_dir))
-		fail(0, "using your saved login; for your `witan agent`, set "
-			"WITAN_ADDRESS=" LOCAL_ADDRESS);
+		print_notice("using your saved login; for your `witan agent`, set "
+			     "WITAN_ADDRESS=" LOCAL_ADDRESS);
 }
 
 static int resolve_remote(const struct command *root, const struct target_flags *flags,

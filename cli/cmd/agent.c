@@ -212,10 +212,9 @@ static bool find_former_state(const struct setup *setup, const char *suffix, cha
 	if (setup->has_key ? former.certain_count == 1 : former.certain_count > 0)
 		return follow_own_links(former.path, out);
 	if (former.certain_count + former.doubtful_count > 0)
-		fail(0,
-		     "warning: %s is another host name's state; if that was this machine, stop "
-		     "this agent, and start it with --data_dir=%s",
-		     former.path, shell_word(former.path).s);
+		print_warning("%s is another host name's state; if that was this machine, stop "
+			      "this agent, and start it with --data_dir=%s",
+			      former.path, shell_word(former.path).s);
 	return false;
 }
 
@@ -382,7 +381,7 @@ static void set_default(struct config *config, enum setting_id id, const char *v
 
 	if (config->origin[id] == ORIGIN_DEFAULT &&
 	    config_set(config, config_setting(id)->name, value, ORIGIN_ENVIRONMENT, error) != OK)
-		fail(0, "warning: %s", error);
+		print_warning("%s", error);
 }
 
 static void configure(const void *context, struct config *config)

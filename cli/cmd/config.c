@@ -50,8 +50,7 @@ static int run_show(struct command_context *ctx)
 	if (code != EXIT_OK)
 		return code;
 	if (cluster_policy_overlay(ctx->client, ctx->config) != EXIT_OK && isatty(STDERR_FILENO))
-		fail(EXIT_OK, "warning: the cluster's policy may differ from this: %s",
-		     ctx->client->error);
+		print_warning("the cluster's policy may differ from this: %s", ctx->client->error);
 	if (format == FORMAT_TABLE && option_is_set(ctx->line, "--origin"))
 		format = FORMAT_WIDE;
 	config_show(ctx->config, &listing);
@@ -91,9 +90,9 @@ static int check_reload(struct client *client, bool has_answered, bool may_await
 	if (verdict == FILE_REFUSED)
 		return fail(EXIT_CONFIG, "the node keeps its previous settings; %s", detail);
 	if (verdict == FILE_NOT_ANSWERED)
-		return fail(may_await_start ? EXIT_OK : EXIT_UNAVAILABLE,
-			    "%sthe node was told to reload, but has not confirmed it; see its log",
-			    may_await_start ? "warning: " : "");
+		return fail_or_warn(
+			may_await_start ? EXIT_OK : EXIT_UNAVAILABLE,
+			"the node was told to reload, but has not confirmed it; see its log");
 	return EXIT_OK;
 }
 
@@ -109,9 +108,11 @@ static int reload(struct command_context *ctx, bool may_await_start)
 	if (code != EXIT_OK)
 		return code;
 	code = client_connect(ctx->client, ctx->config);
-	if (code == EXIT_UNAVAILABLE && may_await_start)
-		return fail(EXIT_OK, "warning: the change applies at the node's next start: %s",
-			    ctx->client->error);
+	if (code == EXIT_UNAVAILABLE && may_await_start) {
+		print_warning("the change applies at the node's next start: %s",
+			      ctx->client->error);
+		return EXIT_OK;
+	}
 	if (code != EXIT_OK)
 		return fail(code, "%s", ctx->client->error);
 	if (getsockopt(ctx->client->fd, SOL_SOCKET, SO_PEERCRED, &peer, &len) < 0 || peer.pid <= 0)
@@ -120,8 +121,8 @@ static int reload(struct command_context *ctx, bool may_await_start)
 					     RELOAD_TIMEOUT_MS, NULL) == EXIT_OK;
 
 	if (ctx->client->release.refusal[0])
-		return fail(may_await_start ? EXIT_OK : EXIT_ERROR, "%s%s",
-			    may_await_start ? "warning: " : "", ctx->client->release.refusal);
+		return fail_or_warn(may_await_start ? EXIT_OK : EXIT_ERROR, "%s",
+				    ctx->client->release.refusal);
 	if (kill(peer.pid, SIGHUP) < 0)
 		return fail(EXIT_DENIED, "only root and the node's own user may reload it: %s",
 			    strerror(errno));
@@ -142,12 +143,13 @@ static void warn_about_accounts(struct command_context *ctx)
 	const char *logind = logind_ipc_warning();
 
 	if (logind)
-		fail(0, "warning: %s", logind);
+		print_warning("%s", logind);
 	ctx->client->wait = WAIT_IN_CALLER;
 	if (client_connect(ctx->client, ctx->config) != EXIT_OK ||
 	    !account_warnings_for_calendar(ctx->client, NULL) ||
 	    !account_warnings_for_queue(ctx->client, NULL))
-		fail(0, "to find calendar entries and waiting jobs without a Unix account, run "
+		print_notice(
+			"to find calendar entries and waiting jobs without a Unix account, run "
 			"`witan doctor` on a scheduler");
 }
 
@@ -157,10 +159,9 @@ static void warn_about_shared_settings(const struct config *config)
 	for (enum setting_id id = 0; id < SETTING_COUNT; id++)
 		if (config->origin[id] == ORIGIN_FLAG && (config_setting(id)->flags & SHARED) &&
 		    id != SETTING_store) /* only schedulers have one */
-			fail(0,
-			     "warning: set the same %s on the other nodes: a worker that differs "
-			     "from the director gets no new jobs",
-			     config_setting(id)->name);
+			print_warning("set the same %s on the other nodes: a worker that differs "
+				      "from the director gets no new jobs",
+				      config_setting(id)->name);
 }
 
 static int save_and_apply(struct command_context *ctx, struct config_change *change,
@@ -291,8 +292,8 @@ static int set_cluster_part(struct command_context *ctx, struct config_change *c
 			return fail_without_director(ctx, change, &unkept, answer, saved_note);
 	}
 	if (answer != EXIT_OK)
-		fail(EXIT_OK, "warning: no director has confirmed the change of the policy: %s",
-		     ctx->client->error);
+		print_warning("no director has confirmed the change of the policy: %s",
+			      ctx->client->error);
 	/* UPGRADE_FROM(0.6.0): its node refuses the request, and cannot reload these. */
 	const bool cannot_reload = answer == EXIT_USAGE || answer == EXIT_UNAVAILABLE;
 	const int code = save_and_apply_part(ctx, change, PART_CLUSTER, cannot_reload);
@@ -300,15 +301,15 @@ static int set_cluster_part(struct command_context *ctx, struct config_change *c
 	if (code != EXIT_OK && answer != EXIT_OK)
 		return fail(code, "check with `witan config show` whether the cluster has %s%s",
 			    policy_format(changes).s, saved_note);
-	if (code != EXIT_OK)
-		return fail(EXIT_OK,
-			    "warning: %s is in force regardless, because the cluster keeps it",
-			    policy_format(changes).s);
+	if (code != EXIT_OK) {
+		print_warning("%s is in force regardless, because the cluster keeps it",
+			      policy_format(changes).s);
+		return EXIT_OK;
+	}
 	if (answer == EXIT_USAGE && cluster_policy_is_unsupported(ctx->client, ctx->config))
-		fail(EXIT_OK,
-		     "warning: this node's release has no policy for the cluster, and the upgrade "
-		     "keeps only the director's values; set %s on every scheduler",
-		     policy_format(changes).s);
+		print_warning("this node's release has no policy for the cluster, and the upgrade "
+			      "keeps only the director's values; set %s on every scheduler",
+			      policy_format(changes).s);
 	return cluster_policy_await(ctx->client, ctx->config,
 				    answer == EXIT_OK ? changes : &(struct policy){0});
 }
@@ -372,7 +373,7 @@ static int run_set(struct command_context *ctx)
 	if (code == EXIT_OK)
 		warn_about_shared_settings(config);
 	if (code == EXIT_OK && config_change_is_interrupted())
-		fail(EXIT_OK, "interrupted too late to cancel");
+		print_notice("interrupted too late to cancel");
 	config_change_end(&change);
 	return code;
 }

@@ -151,9 +151,10 @@ static void add_task(struct exec *exec, const struct table *plan, uint32_t row)
 	else if (!takes_the_job(plan, row))
 		exec_task_fail(task, obstacle_of(plan, row).s);
 	else if (!worker_row_accepts_jobs(plan, row))
-		fail(EXIT_OK, "warning: also running on %s (%s); leave it out with --on 'node!=%s'",
-		     result->name, table_string(plan, row, &worker_columns[WORKER_STATE_TEXT]).s,
-		     result->name);
+		print_warning("also running on %s (%s); leave it out with --on 'node!=%s'",
+			      result->name,
+			      table_string(plan, row, &worker_columns[WORKER_STATE_TEXT]).s,
+			      result->name);
 }
 
 static void add_tasks(struct exec *exec, const struct table *plan)

@@ -35,8 +35,8 @@ static int explain_no_attempts(struct command_context *ctx, const char *job)
 	const int code = command_call_job(ctx, RPC_JOB, job, &body);
 
 	if (code == EXIT_OK && row_number(body, 0, job_columns[JOB_COLUMN_ARRAY_TOTAL].name) > 0)
-		fail(0, "the attempts of an array belong to its elements: witan job attempts "
-			"ID.INDEX");
+		print_notice("the attempts of an array belong to its elements: witan job attempts "
+			     "ID.INDEX");
 	return code;
 }
 

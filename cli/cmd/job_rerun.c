@@ -156,17 +156,17 @@ void job_rerun_mention(struct client *c, const char *const *jobs, uint32_t count
 					  .handle = handle_job};
 
 	if (count == 0)
-		fail(EXIT_OK, "a retry uses a job's stored files, not the current ones; `witan job "
-			      "rerun ID` uploads those");
+		print_notice("a retry uses a job's stored files, not the current ones; `witan job "
+			     "rerun ID` uploads those");
 	item_list_call(&requests, c);
 	const struct job_facts job = search.found;
 
 	if (job.has_upload &&
 	    !job_sources_have_row_uploads(id_is_none(job.array) ? job.id : job.array))
-		fail(EXIT_OK,
-		     "the retry uses the stored files, not the current ones; if it fails again, "
-		     "`witan job rerun %.8s` uploads those",
-		     id_text(id_is_none(job.array) ? job.id : job.array).s);
+		print_notice(
+			"the retry uses the stored files, not the current ones; if it fails again, "
+			"`witan job rerun %.8s` uploads those",
+			id_text(id_is_none(job.array) ? job.id : job.array).s);
 }
 
 /* The director checks the same, but only after the upload. */
@@ -259,7 +259,7 @@ static int send_repeat(struct client *c, struct job_facts *job, struct job_rerun
 	if (submit_response_decode(body, &response) != OK)
 		return fail_bad_response();
 	if (response.warning[0])
-		fail(EXIT_OK, "warning: %s", response.warning);
+		print_warning("%s", response.warning);
 	job_sources_copy(original.id, response.job);
 	if (files.shared != 0)
 		record_shared_files(original.id, response.job, files);
@@ -269,8 +269,9 @@ static int send_repeat(struct client *c, struct job_facts *job, struct job_rerun
 	if (code != EXIT_OK)
 		return fail(code, "the job runs again as %s, but: %s", id_text(response.job).s,
 			    c->error);
-	return fail(EXIT_OK, "job %.8s has succeeded, so it runs again as a new job, %.8s",
-		    id_text(original.id).s, id_text(job->id).s);
+	print_notice("job %.8s has succeeded, so it runs again as a new job, %.8s",
+		     id_text(original.id).s, id_text(job->id).s);
+	return EXIT_OK;
 }
 
 /* A conflict is no certain refusal: it also answers the repetition of an accepted request. */
@@ -308,7 +309,7 @@ static int retry_with_upload(const struct command_line *line, struct client *c,
 			"the files with --upload PATH, or add --keep-files to use the stored ones",
 			request.prefix);
 	if (isatty(STDERR_FILENO))
-		fail(EXIT_OK, "running again with the files in %s", origin.directory);
+		print_notice("running again with the files in %s", origin.directory);
 	code = sweep_inputs_read_rerun(job->id, &origin, rereads, &files);
 	if (code == EXIT_OK)
 		code = upload_paths(c, origin.directory, buffer_bytes(&origin.paths), rereads,
@@ -366,7 +367,7 @@ static int wait_and_gather(struct command_context *ctx, const struct job_facts *
 		wait_for_jobs(ctx->client, (const char *[]){id.s}, 1, 0, ctx->format, false);
 
 	if (!results && code == EXIT_OK && job->has_downloads)
-		fail(EXIT_OK, "`witan job fetch %.8s` downloads the results", id.s);
+		print_notice("`witan job fetch %.8s` downloads the results", id.s);
 	if (code == EXIT_RUN_FAILED) /* as for every failed array */
 		failed_elements_report(ctx->client, job->id, results, RESUME_NOT_ADVISED);
 	return code == EXIT_OK && gathered != EXIT_OK ? EXIT_RUN_FAILED : code;
@@ -410,7 +411,7 @@ int job_rerun_run(struct command_context *ctx)
 	if (code == EXIT_OK)
 		code = retry(ctx->line, ctx->client, &job, &limits);
 	if (code == EXIT_OK && job.has_stdin)
-		fail(EXIT_OK, "the job reads the standard input that was stored with it; for other "
-			      "input, submit it again");
+		print_notice("the job reads the standard input that was stored with it; for other "
+			     "input, submit it again");
 	return code == EXIT_OK ? wait_and_gather(ctx, &job) : code;
 }

@@ -369,9 +369,8 @@ static int choose_fixed_role(struct join *join, uint8_t chosen)
 	const struct cluster_store store = query_store(join);
 
 	if (!store.name[0] && !join->invite.is_secure)
-		fail(0,
-		     "warning: no scheduler has said which store the cluster uses; this one needs "
-		     "the same [store] settings as the others");
+		print_warning("no scheduler has said which store the cluster uses; this one needs "
+			      "the same [store] settings as the others");
 	if (store.name[0] && strcmp(store.name, "embedded") != 0)
 		join->failover_schedulers = 2;
 	if (!cluster_store_differs(&store, join->config))

@@ -138,10 +138,9 @@ static void warn_of_unknown_account(struct client *c, const char *owner)
 	    table_decode(body, &table) != OK)
 		return;
 	if (bytes_equal(column_read(&table, 0, &quota_columns[QUOTA_KEY]).text, bytes_str(key)))
-		fail(EXIT_OK,
-		     "warning: the limits are set for the Unix account `%s`, which this machine "
-		     "does not have; check the spelling",
-		     owner);
+		print_warning("the limits are set for the Unix account `%s`, which this machine "
+			      "does not have; check the spelling",
+			      owner);
 }
 
 static int run_set(struct command_context *ctx)

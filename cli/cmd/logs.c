@@ -149,11 +149,15 @@ static int print_failed(struct client *c, const struct follow_options *follow,
 	if (code == EXIT_OK && failed.total > failed.count)
 		return fail(EXIT_ERROR, "%u failed elements have left the history",
 			    failed.total - failed.count);
-	if (list.len == 0 && !selected && failed.cancelled > 0)
-		return fail(EXIT_OK, "no element has failed; %u %s cancelled", failed.cancelled,
-			    failed.cancelled == 1 ? "was" : "were");
-	if (list.len == 0)
-		return fail(EXIT_OK, "no %selement has failed", selected ? "such " : "");
+	if (list.len == 0 && !selected && failed.cancelled > 0) {
+		print_notice("no element has failed; %u %s cancelled", failed.cancelled,
+			     failed.cancelled == 1 ? "was" : "were");
+		return EXIT_OK;
+	}
+	if (list.len == 0) {
+		print_notice("no %selement has failed", selected ? "such " : "");
+		return EXIT_OK;
+	}
 	return code;
 }
 

@@ -161,23 +161,23 @@ static int remove_node(struct client *c, const struct worker_admin_request *requ
 	if (code != EXIT_OK)
 		return fail(code, "%s", c->error);
 	if (request->powered_off && !response.removal_is_pending)
-		fail(EXIT_OK,
-		     "warning: if %s had jobs, they count as lost now, and may restart elsewhere. "
-		     "If it is not powered off, two attempts of them run at once.",
-		     request->node);
+		print_warning("if %s had jobs, they count as lost now, and may restart elsewhere. "
+			      "If it is not powered off, two attempts of them run at once.",
+			      request->node);
 	if (request->force && text_has_prefix(request->node, UNLISTED_MEMBER_PREFIX))
-		fail(EXIT_OK, "warning: the removal was sent without checking the id; see whether "
+		print_warning("the removal was sent without checking the id; see whether "
 			      "`witan members` on the other nodes still lists it");
 	/* The documented migration procedure relies on the exit code 0. */
 	if (response.removal_is_pending)
-		fail(EXIT_OK,
-		     "warning: the removal of %s is pending, because there is no quorum. The last "
-		     "director has recorded that all stopped schedulers give up their votes.\n"
-		     "To migrate, stop it and run `witan store migrate` there; do not start the "
-		     "others with `store = embedded`, because they can still elect a director.\n"
-		     "Otherwise nothing is scheduled until a majority runs again. Then repeat this "
-		     "command.",
-		     request->node);
+		print_warning(
+			"the removal of %s is pending, because there is no quorum. The last "
+			"director has recorded that all stopped schedulers give up their votes.\n"
+			"To migrate, stop it and run `witan store migrate` there; do not start the "
+			"others with `store = embedded`, because they can still elect a director.\n"
+			"Otherwise nothing is scheduled until a majority runs again. Then repeat "
+			"this "
+			"command.",
+			request->node);
 	return EXIT_OK;
 }
 
@@ -216,10 +216,9 @@ static int run_worker_action(struct command_context *ctx)
 	if (code != EXIT_OK)
 		return fail(code, "%s", ctx->client->error);
 	if (action == WORKER_ACTION_ENABLE && worker.is_rebooting)
-		fail(EXIT_OK,
-		     "warning: %s takes no jobs until it has rebooted: see `witan node reboots`, "
-		     "and `witan node reboot --cancel`",
-		     request.node);
+		print_warning("%s takes no jobs until it has rebooted: see `witan node reboots`, "
+			      "and `witan node reboot --cancel`",
+			      request.node);
 	if (option_is_set(line, "--wait")) {
 		explain_interruptions(
 			"witan: interrupted, but the drain goes on; `witan node enable` ends it\n");
@@ -306,12 +305,11 @@ static int shut_down(struct command_context *ctx, enum rpc_method method, const 
 		stop_response_decode(body, &response) == OK && response.running_jobs > 0;
 
 	if (response.kept_jobs > 0)
-		fail(EXIT_OK,
-		     "warning: this agent is a scheduler, so its %" PRIu64
-		     " job(s) go on, and only its "
-		     "next start reports them. To wait for jobs, add --deadline, such as "
-		     "--deadline=1d",
-		     response.kept_jobs);
+		print_warning("this agent is a scheduler, so its %" PRIu64
+			      " job(s) go on, and only its "
+			      "next start reports them. To wait for jobs, add --deadline, such as "
+			      "--deadline=1d",
+			      response.kept_jobs);
 	if (method == RPC_LEAVE && (waits || (!has_jobs && !request.force)))
 		code = node_results_follow_leave(c, node, request.force);
 	if (code != EXIT_OK && request.deadline_ms > 0 && c->fd >= 0)

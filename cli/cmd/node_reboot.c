@@ -250,8 +250,9 @@ static int warn_of_restarts(struct client *c)
 
 	for (uint32_t row = 0; row < table.row_count; row++)
 		if (read_state(&table, row) == REBOOT_RESTARTING)
-			fail(EXIT_OK, "warning: %s is restarting already, and goes on",
-			     table_string(&table, row, &reboot_columns[REBOOT_COLUMN_NAME]).s);
+			print_warning(
+				"%s is restarting already, and goes on",
+				table_string(&table, row, &reboot_columns[REBOOT_COLUMN_NAME]).s);
 	return code;
 }
 
@@ -269,7 +270,9 @@ static int send_request(struct client *c, struct reboot_request *request, bool s
 	snprintf(refusal, sizeof(refusal), "%s", c->error);
 	request->skips = true;
 	code = client_call_or_fail(c, RPC_REBOOT, ARGUMENTS(reboot_request_encode, request), NULL);
-	return code == EXIT_OK ? fail(EXIT_OK, "warning: left out: %s", refusal) : code;
+	if (code == EXIT_OK)
+		print_warning("left out: %s", refusal);
+	return code;
 }
 
 int node_reboot_run(struct command_context *ctx)

@@ -178,8 +178,8 @@ static int check_drain(struct client *c, const char *node, uint64_t end_us, bool
 		wait_for_hooks(c, worker);
 	if (!id_is_none(worker) && wait_for_moves(c, worker, end_us, &results) == EXIT_OK) {
 		if (results.running > 0 && end_us == 0)
-			fail(EXIT_OK, "warning: %u running job(s) will save result files on %s",
-			     results.running, results.name);
+			print_warning("%u running job(s) will save result files on %s",
+				      results.running, results.name);
 		return report_results(&results, must_be_empty ? DRAIN_ADVICE : NULL);
 	}
 	if (code == EXIT_OK)
@@ -222,8 +222,8 @@ void node_results_warn_local(struct client *c, const char *consequence)
 		return;
 	(void)report_results(&results, NULL);
 	if (results.running > 0)
-		fail(EXIT_OK, "warning: %u running job(s) will save result files on %s",
-		     results.running, results.name);
+		print_warning("%u running job(s) will save result files on %s", results.running,
+			      results.name);
 	if (held_results_count(&results) > 0 || results.running > 0)
 		fprintf(stderr, "%s\n", consequence);
 }
@@ -233,11 +233,10 @@ static void warn_of_uncopied_output(const struct held_results *results)
 	const struct uncopied_output *uncopied = &results->uncopied;
 
 	if (uncopied->count > 0)
-		fail(EXIT_OK,
-		     "warning: the output of %u job(s), such as %.8s, stays on %s, and "
-		     "`witan logs` prints only its end: %s",
-		     uncopied->count, id_text(uncopied->job).s, results->name,
-		     move_state_reason(uncopied->state));
+		print_warning("the output of %u job(s), such as %.8s, stays on %s, and "
+			      "`witan logs` prints only its end: %s",
+			      uncopied->count, id_text(uncopied->job).s, results->name,
+			      move_state_reason(uncopied->state));
 }
 
 static int report_stay(const struct held_results *results)
@@ -315,7 +314,7 @@ static void print_recorded_ids(struct client *c, const char *node)
 
 	if (call_director(c, node, &results) != EXIT_OK || held_results_count(&results) == 0)
 		return;
-	fail(EXIT_OK, "the director's records name these jobs with results there:");
+	print_notice("the director's records name these jobs with results there:");
 	print_ids(&results);
 }
 
@@ -340,10 +339,9 @@ int node_results_run(struct command_context *ctx)
 	if (code == EXIT_OK)
 		print_ids(&results);
 	if (code == EXIT_OK && results.unlisted > 0)
-		fail(EXIT_OK,
-		     "warning: these are the oldest %zu of %zu results on %s; `witan jobs "
-		     "--results` lists more",
-		     held_results_count(&results), held_results_total(&results), node);
+		print_warning("these are the oldest %zu of %zu results on %s; `witan jobs "
+			      "--results` lists more",
+			      held_results_count(&results), held_results_total(&results), node);
 	if (code == EXIT_OK && option_is_set(ctx->line, "--release"))
 		code = release_all(c, &results);
 	if (code == EXIT_OK)

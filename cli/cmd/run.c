@@ -44,10 +44,10 @@ static int handle_interrupt(struct command_context *ctx, struct id job, bool may
 	else if (option_is_set(ctx->line, "--results"))
 		fprintf(stderr, "witan: job %.8s is cancelled\n", id_text(job).s);
 	else if (may_have_files)
-		fail(EXIT_OK,
-		     "job %.8s is cancelled; once it has ended, `witan job fetch %.8s` downloads "
-		     "the files of the elements that have finished",
-		     id_text(job).s, id_text(job).s);
+		print_notice("job %.8s is cancelled; once it has ended, `witan job fetch %.8s` "
+			     "downloads "
+			     "the files of the elements that have finished",
+			     id_text(job).s, id_text(job).s);
 	download_stage_mention(job);
 	gather_mention(ctx->line, job);
 	return 128 + signal_number;
@@ -58,7 +58,7 @@ static void report_failure(const struct follow_result *result)
 {
 	if (result->failure.s[0] &&
 	    (result->reason[0] || result->signal > 0 || isatty(STDERR_FILENO)))
-		fail(EXIT_OK, "job %s: %s", job_state_name(result->state), result->failure.s);
+		print_notice("job %s: %s", job_state_name(result->state), result->failure.s);
 }
 
 /* A job to follow. */
@@ -260,10 +260,10 @@ static int follow_earlier_run(struct run *run, struct job_elements *failed_run)
 {
 	struct client *c = run->ctx->client;
 
-	fail(EXIT_OK,
-	     "job %.8s is still running the rows of %s, so this follows it first; it has the files "
-	     "and options that it was submitted with, and `witan job cancel %.8s` ends it",
-	     id_text(run->job).s, run->sweep->directory.path, id_text(run->job).s);
+	print_notice("job %.8s is still running the rows of %s, so this follows it first; it has "
+		     "the files "
+		     "and options that it was submitted with, and `witan job cancel %.8s` ends it",
+		     id_text(run->job).s, run->sweep->directory.path, id_text(run->job).s);
 	const int code = follow_output(run);
 
 	if (run->state == JOB_NONE)
@@ -311,15 +311,15 @@ static int plan_sweep(struct command_context *ctx, struct sweep *sweep)
 static int report_rows_left(const struct sweep_plan *plan, int code)
 {
 	if (plan->failed_count > 0)
-		fail(EXIT_OK,
-		     "%u row(s) have failed in the earlier job; repeat this command to run them "
-		     "again",
-		     plan->failed_count);
+		print_notice(
+			"%u row(s) have failed in the earlier job; repeat this command to run them "
+			"again",
+			plan->failed_count);
 	if (plan->deferred_count > 0)
-		fail(EXIT_OK,
-		     "%u row(s) have not run, as one job can have only %u ranges of them; repeat "
-		     "this command",
-		     plan->deferred_count, ARRAY_RUNS_MAX);
+		print_notice("%u row(s) have not run, as one job can have only %u ranges of them; "
+			     "repeat "
+			     "this command",
+			     plan->deferred_count, ARRAY_RUNS_MAX);
 	return code == EXIT_OK && plan->failed_count + plan->deferred_count > 0 ? EXIT_RUN_FAILED
 										: code;
 }

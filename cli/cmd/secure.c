@@ -28,8 +28,10 @@ static int require_scheduler(struct command_context *ctx)
 
 static int confirm(struct command_context *ctx, struct bytes listing)
 {
-	if (option_is_set(ctx->line, "--yes"))
-		return fail(EXIT_OK, "warning: " ISOLATION_NOTICE);
+	if (option_is_set(ctx->line, "--yes")) {
+		print_warning(ISOLATION_NOTICE);
+		return EXIT_OK;
+	}
 	int code = render_with_header(listing, FORMAT_TABLE, KEYS_HEADER_COLUMNS);
 
 	fflush(stdout);

@@ -76,7 +76,7 @@ static int make_job_key(struct client *client, const uint8_t key[JOB_KEY_SIZE],
 	}
 	sprintf(line, " %s", https.fingerprint);
 	if (!https.fingerprint[0])
-		fail(0, "warning: replace the addresses with names that public_cert_file has");
+		print_warning("replace the addresses with names that public_cert_file has");
 	return EXIT_OK;
 }
 

@@ -72,7 +72,7 @@ static int print_removal(const char *name, struct bytes body)
 	fflush(stdout);
 	text_sanitize(removal.note, false);
 	if (removal.note[0])
-		fail(EXIT_OK, "warning: %s", removal.note);
+		print_warning("%s", removal.note);
 	if (unfinished > 0)
 		return fail(EXIT_ERROR,
 			    "%u calendar entries or invites of %s are unchanged; run the "

@@ -116,8 +116,7 @@ static void report_window(struct command_context *ctx, const char *name)
 
 	if (pages_read_all(&(struct pages){.method = RPC_WINDOWS}, ctx->client, &body) != EXIT_OK ||
 	    table_decode(body, &table) != OK) {
-		fail(EXIT_OK,
-		     "warning: the change is made, but cannot be shown: see `witan window`");
+		print_warning("the change is made, but cannot be shown: see `witan window`");
 		return;
 	}
 	const uint32_t row = table_find_row(&table, window_columns[WINDOW_NAME].name, name);
@@ -131,9 +130,8 @@ static void report_window(struct command_context *ctx, const char *name)
 	       text_time(column_read(&table, row, &window_columns[WINDOW_END]).number).s);
 	(void)fflush(stdout);
 	if (job_count > 0)
-		fail(EXIT_OK,
-		     "warning: %" PRIu64 " job%s may run into it: see `witan window jobs %s`",
-		     job_count, job_count == 1 ? "" : "s", name);
+		print_warning("%" PRIu64 " job%s may run into it: see `witan window jobs %s`",
+			      job_count, job_count == 1 ? "" : "s", name);
 }
 
 static int run_change(struct command_context *ctx)

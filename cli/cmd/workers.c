@@ -32,10 +32,10 @@ static void report_idle_schedulers(const struct table *members, const struct tab
 				workers->row_count;
 	}
 	if (has_dedicated_worker && idle > 0)
-		fail(EXIT_OK,
-		     "%u scheduler(s) stopped running jobs because a worker joined. To keep them "
-		     "working, run on each:\n  " FIX_SCHEDULERS_RUN_JOBS,
-		     idle);
+		print_notice("%u scheduler(s) stopped running jobs because a worker joined. To "
+			     "keep them "
+			     "working, run on each:\n  " FIX_SCHEDULERS_RUN_JOBS,
+			     idle);
 }
 
 static bool has_free_slot(const struct table *workers)

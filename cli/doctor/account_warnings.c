@@ -40,7 +40,7 @@ static void report(struct findings *findings, const char *text)
 	if (findings)
 		finding_warning(findings, "owners", "%s", text);
 	else
-		fail(0, "warning: %s", text);
+		print_warning("%s", text);
 }
 
 static bool check_rows(struct client *client, struct findings *findings, enum rpc_method method,

@@ -127,8 +127,8 @@ static int find_jobs(const struct client *c, struct search *search, uint32_t cou
 			*search->names[i] = NULL;
 			continue;
 		}
-		fail(EXIT_OK, "%s is %.8s%s", *search->names[i], reference,
-		     reference + job_word_base_len(reference));
+		print_notice("%s is %.8s%s", *search->names[i], reference,
+			     reference + job_word_base_len(reference));
 		*search->names[i] = reference;
 	}
 	return search->code == EXIT_OK ? EXIT_OK : fail(search->code, "%s", search->error);

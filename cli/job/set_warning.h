@@ -11,7 +11,7 @@ static inline void set_warning_print(const char *job, struct bytes body)
 	struct job_set_response response;
 
 	if (job_set_response_decode(body, &response) == OK)
-		fail(EXIT_OK, "warning: job %s: %s", job, response.warning);
+		print_warning("job %s: %s", job, response.warning);
 }
 
 /* Like client_call_or_fail(), for a change of `job`. Also prints its warning. */

@@ -127,5 +127,8 @@ int forward_run(struct client *c, const struct session_address *address, int lis
 	if (cut_count > 0)
 		return fail(EXIT_RUN_FAILED, "%s; reset %u open %s, whose data may be incomplete",
 			    c->error, cut_count, cut_count == 1 ? "connection" : "connections");
-	return fail(f.connection.job_ended ? EXIT_OK : EXIT_RUN_FAILED, "%s", c->error);
+	if (!f.connection.job_ended)
+		return fail(EXIT_RUN_FAILED, "%s", c->error);
+	print_notice("%s", c->error);
+	return EXIT_OK;
 }

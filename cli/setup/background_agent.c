@@ -73,10 +73,9 @@ static bool await_start(pid_t child, const struct config *c)
 
 static void report_failure(struct unfinished_jobs jobs, const char *cause)
 {
-	fail(0,
-	     "warning: cannot go on in the background: %s. Start `witan agent` again, or its %u "
-	     "job(s) count as lost",
-	     cause, unfinished_jobs_count(jobs));
+	print_warning("cannot go on in the background: %s. Start `witan agent` again, or its %u "
+		      "job(s) count as lost",
+		      cause, unfinished_jobs_count(jobs));
 }
 
 static void report_jobs(struct unfinished_jobs jobs, const char *flags)

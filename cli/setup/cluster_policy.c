@@ -115,7 +115,7 @@ int cluster_policy_overlay(struct client *client, struct config *config)
 			policy_copy_to_config(&known.settings, id, config);
 	}
 	if (known.may_be_outdated && !policy_is_empty(&known.settings))
-		fail(EXIT_OK, "warning: this node reaches no director, so this is the last policy "
+		print_warning("this node reaches no director, so this is the last policy "
 			      "that it has seen; the cluster's may have changed since");
 	return code;
 }
@@ -178,7 +178,7 @@ bool cluster_policy_await_director(struct client *client, const struct config *c
 		if (should_stop_waiting(deadline_ms))
 			return false;
 		if (!has_told)
-			fail(EXIT_OK, "waiting for a director; nothing is changed yet");
+			print_notice("waiting for a director; nothing is changed yet");
 		has_told = true;
 		(void)poll(NULL, 0, POLL_MS);
 	}
@@ -241,17 +241,16 @@ static void warn_about_edits(const struct known_policy *known)
 	if (policy_is_empty(&known->edits))
 		return;
 	if (policy_is_empty(&known->settings))
-		fail(EXIT_OK,
-		     "warning: the cluster's policy takes %s once the state level has risen; until "
-		     "then it applies to this node only",
-		     policy_format(&known->edits).s);
+		print_warning("the cluster's policy takes %s once the state level has risen; until "
+			      "then it applies to this node only",
+			      policy_format(&known->edits).s);
 	else
-		fail(EXIT_OK,
-		     "warning: the cluster's policy takes %s once this node reaches a director, "
-		     "except for a setting that has been changed elsewhere since it last did; "
-		     "check "
-		     "then with `witan config show`",
-		     policy_format(&known->edits).s);
+		print_warning(
+			"the cluster's policy takes %s once this node reaches a director, "
+			"except for a setting that has been changed elsewhere since it last did; "
+			"check "
+			"then with `witan config show`",
+			policy_format(&known->edits).s);
 }
 
 /* The director has accepted `changes`, so the refusal concerns the file's other edits. */
@@ -266,9 +265,9 @@ static int report_refusal(const struct known_policy *known, const struct policy 
 			    policy_format(&refused).s, known->refusal);
 	if (policy_is_empty(&refused))
 		return EXIT_OK;
-	return fail(EXIT_OK,
-		    "warning: the file also has %s, which the cluster's policy does not take: %s",
-		    policy_format(&refused).s, known->refusal);
+	print_warning("the file also has %s, which the cluster's policy does not take: %s",
+		      policy_format(&refused).s, known->refusal);
+	return EXIT_OK;
 }
 
 int cluster_policy_await(struct client *client, const struct config *config,

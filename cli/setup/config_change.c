@@ -76,7 +76,7 @@ int config_change_begin(struct config_change *change, const struct install *inst
 	replace_handlers(SIG_DFL, stop_unchanged);
 	change->lock_fd = open(LOCK_FILE, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
 	if (change->lock_fd >= 0 && flock(change->lock_fd, LOCK_EX | LOCK_NB) != 0) {
-		fail(0, "waiting for another change of %s", install->config_path);
+		print_notice("waiting for another change of %s", install->config_path);
 		(void)flock(change->lock_fd, LOCK_EX);
 	}
 	const enum err err = file_read(install->config_path, &change->previous);

@@ -427,12 +427,13 @@ int install_check_port(const struct install *install, struct addr addr, bool sta
 
 	if (addr_is_none(addr) || !interfaces_have_addr(addr) || port_is_free(SOCK_STREAM, addr))
 		return EXIT_OK;
-	return fail(would_fail ? EXIT_ERROR : EXIT_OK,
-		    "%sthe port %s is not free. If `witan agent` has it, first remove that machine "
-		    "from its cluster with `witan node leave --wait`, as the agent's user. To keep "
-		    "that cluster and its history, then join it with its key: see \"From agents to "
-		    "services\" in agent.md. To run beside it, add --private_port=%u",
-		    would_fail ? "" : "warning: ", addr_text(addr).s, addr.port + 10u);
+	return fail_or_warn(
+		would_fail ? EXIT_ERROR : EXIT_OK,
+		"the port %s is not free. If `witan agent` has it, first remove that machine "
+		"from its cluster with `witan node leave --wait`, as the agent's user. To keep "
+		"that cluster and its history, then join it with its key: see \"From agents to "
+		"services\" in agent.md. To run beside it, add --private_port=%u",
+		addr_text(addr).s, addr.port + 10u);
 }
 
 /* If the unit of `role` is not enabled: another role whose unit passes `systemctl TEST`. Else NULL. */

@@ -161,8 +161,10 @@ static int check_file(const struct install *install, const struct config *config
 	snprintf(problem, sizeof(problem), "%s: %scannot %s %s: %s",
 		 config_setting(file->setting)->name, as_node_user ? "the user witan " : "",
 		 file->use == USE_RUN ? "run" : "open", path, strerror(errnum));
-	if (!is_required(config, file->setting))
-		return fail(EXIT_OK, "warning: %s", problem);
+	if (!is_required(config, file->setting)) {
+		print_warning("%s", problem);
+		return EXIT_OK;
+	}
 	return fail(EXIT_CONFIG, "%s. Nothing was saved; correct that, and repeat the command",
 		    problem);
 }

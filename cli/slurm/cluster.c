@@ -63,8 +63,8 @@ static void use_job_login(struct target *target)
 static void suggest_job_key(void)
 {
 	if (getenv(SLURM_ALLOCATION_VARIABLE))
-		fail(0,
-		     "in a job, this works without a login if the worker can read " JOB_KEY_FILE);
+		print_notice("in a job, this works without a login if the worker can "
+			     "read " JOB_KEY_FILE);
 }
 
 struct client *slurm_client(void)
@@ -197,7 +197,7 @@ void slurm_exit_after(const struct rpc_response *response)
 	if (response->code == EXIT_DENIED && !slurm_client()->remote)
 		suggest_job_key();
 	if (strstr(slurm_copy(response->error), "job's token"))
-		fail(0, "to use a saved login instead, unset " SLURM_LOGIN_FILE_VARIABLE);
+		print_notice("to use a saved login instead, unset " SLURM_LOGIN_FILE_VARIABLE);
 	exit(1);
 }
 

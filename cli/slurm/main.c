@@ -43,8 +43,8 @@ static void warn_of_replaced_filters(const struct slurm_options *options)
 		return;
 	if (strcmp(options->command, "scancel") == 0)
 		advice = "to select both, call scancel for each";
-	fail(0, "warning: ignoring %s: of a repeated option, only the last counts; %s",
-	     words_join(&options->replaced_filters, " "), advice);
+	print_warning("ignoring %s: of a repeated option, only the last counts; %s",
+		      words_join(&options->replaced_filters, " "), advice);
 }
 
 static int run_command(const struct slurm_command *command, const struct words *words)

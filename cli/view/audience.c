@@ -126,7 +126,7 @@ bool audience_wants_views(void)
 	if (choice && choice[0] && text_to_bool(choice, &answer) == OK)
 		return answer;
 	if (choice && choice[0])
-		fail(EXIT_OK, "warning: WITAN_HUMAN is ignored, because it is neither yes nor no");
+		print_warning("WITAN_HUMAN is ignored, because it is neither yes nor no");
 	answer = is_person();
 	return answer;
 }

@@ -78,10 +78,16 @@ def check_state_keys(sources: dict[str, str]) -> Iterator[str]:
             yield f"{STATE_KEYS}.h: its list names {header}, which does not exist"
 
 
+def check_notices(sources: dict[str, str]) -> Iterator[str]:
+    for path, source in sources.items():
+        if re.search(r"(?<![\w.>])fail\((\s*0,|[^,;]*\bEXIT_OK\b)", source):
+            yield f"{path}: calls fail() with the code of success; use print_notice() or print_warning()"
+
+
 def main() -> int:
     sources = {str(path): path.read_text() for folder in FOLDERS for path in sorted(Path(folder).rglob("*.[ch]"))}
     faults = [*check_messages(sources, WORDING), *check_module_state(sources), *check_module_table(sources),
-              *check_state_keys(sources)]
+              *check_state_keys(sources), *check_notices(sources)]
     for fault in faults:
         print(fault, file=sys.stderr)
     return 1 if faults else 0

@@ -57,8 +57,8 @@ static void cancel_packing_job(struct client *c, struct id job)
 {
 	if (client_call(c, RPC_JOB_CANCEL, id_none, ARGUMENTS(job_request_encode, id_text(job).s),
 			SUBMIT_TIMEOUT_MS, NULL) != EXIT_OK)
-		fail(EXIT_OK, "cannot cancel job %.8s, which packs the files: %s", id_text(job).s,
-		     c->error);
+		print_notice("cannot cancel job %.8s, which packs the files: %s", id_text(job).s,
+			     c->error);
 }
 
 static int poll_status(struct directory_fetch *f)
@@ -107,7 +107,7 @@ static int await_packing_job(struct directory_fetch *f)
 		else if (monotonic_ms() >= give_up_ms)
 			break;
 		if (progress_next_message(&progress, &f->status, monotonic_ms(), text))
-			fail(EXIT_OK, "%s", text);
+			print_notice("%s", text);
 	}
 	f->c->interrupted = NULL;
 	if (code != EXIT_OK && code != EXIT_INTERRUPTED)
@@ -200,14 +200,15 @@ static void report_missing_steps(const struct directory_fetch *f)
 	uint32_t count = name_missing_steps(f, true, names, sizeof(names));
 
 	if (count > 0)
-		fail(EXIT_OK, "the files from the %s %s are missing%s",
-		     count > 1 ? "directories of steps" : "directory of step", names, advice);
+		print_notice("the files from the %s %s are missing%s",
+			     count > 1 ? "directories of steps" : "directory of step", names,
+			     advice);
 	count = name_missing_steps(f, false, names, sizeof(names));
 	if (count > 0)
-		fail(EXIT_OK,
-		     "%s %s %s left no directory, so any files or other versions of these paths "
-		     "there are missing%s",
-		     count > 1 ? "steps" : "step", names, count > 1 ? "have" : "has", advice);
+		print_notice(
+			"%s %s %s left no directory, so any files or other versions of these paths "
+			"there are missing%s",
+			count > 1 ? "steps" : "step", names, count > 1 ? "have" : "has", advice);
 }
 
 static int deliver_packed(struct directory_fetch *f, const char *destination)
@@ -229,8 +230,8 @@ static int deliver_packed(struct directory_fetch *f, const char *destination)
 	const bool has_given_reason = status->exit_code == EXIT_ERROR && status->signal == 0;
 
 	if (!has_given_reason && !(has_only_gaps(status) && code != EXIT_OK))
-		fail(EXIT_OK, "cannot pack the files of job %s: %s", f->packed.job,
-		     job_status_failure(status).s);
+		print_notice("cannot pack the files of job %s: %s", f->packed.job,
+			     job_status_failure(status).s);
 	return code == EXIT_OK ? EXIT_ERROR : code;
 }
 
@@ -266,14 +267,14 @@ int fetch_job_files(struct client *c, const char *job, const char *step, struct 
 		return code;
 	code = fetch_from_directory(c, job, step, patterns, destination);
 	if (code == EXIT_OK)
-		fail(EXIT_OK,
-		     "the job's directory stays on its worker; `witan job delete-results %s` "
-		     "deletes it",
-		     job);
+		print_notice(
+			"the job's directory stays on its worker; `witan job delete-results %s` "
+			"deletes it",
+			job);
 	else if (code == EXIT_ERROR && packing_plan_request(c, job, step, &plan) == EXIT_OK)
-		fail(EXIT_OK,
-		     "`witan job fetch %s PATH` gets a part of the files, and `witan job show %s` "
-		     "says where they are",
-		     job, job);
+		print_notice("`witan job fetch %s PATH` gets a part of the files, and `witan job "
+			     "show %s` "
+			     "says where they are",
+			     job, job);
 	return code;
 }

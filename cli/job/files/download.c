@@ -152,8 +152,8 @@ static bool deliver(void *context, const struct results_reader *reader, struct b
 		return false;
 	if (result_merger_error(d->merger)) {
 		transfer_meter_end(&d->meter, NULL);
-		fail(EXIT_OK, MERGE_ERROR_PREFIX "%s%s", result_merger_error(d->merger),
-		     d->is_array ? RESULTS_ADVICE : "");
+		print_notice(MERGE_ERROR_PREFIX "%s%s", result_merger_error(d->merger),
+			     d->is_array ? RESULTS_ADVICE : "");
 		return false;
 	}
 	results_reader_scan(reader, entries, d->losses);
@@ -200,9 +200,9 @@ static void report_message(struct downloader *d, const char *message)
 {
 	transfer_meter_end(&d->meter, NULL);
 	if (!d->element)
-		fail(EXIT_OK, "%s", message);
+		print_notice("%s", message);
 	else if (d->series->report_count++ < REPORTS_MAX)
-		fail(EXIT_OK, "%s: %s", d->directory, message);
+		print_notice("%s: %s", d->directory, message);
 }
 
 static int report_failure(struct downloader *d, const struct results_reader *reader, int code)
@@ -557,11 +557,11 @@ static int copy_all(struct downloader *d, const char *job)
 
 void download_warn_unconfirmed(const char *job, const char *advice)
 {
-	fail(EXIT_OK,
-	     "warning: this copy may lack some files, so the results are not confirmed, and the "
-	     "cluster keeps them. %sOnce you have what you need, `witan job delete-results %.8s` "
-	     "deletes the rest",
-	     advice, job);
+	print_warning("this copy may lack some files, so the results are not confirmed, and the "
+		      "cluster keeps them. %sOnce you have what you need, `witan job "
+		      "delete-results %.8s` "
+		      "deletes the rest",
+		      advice, job);
 }
 
 void download_confirm(struct client *c, const struct results_release_request *confirmation)
@@ -569,9 +569,8 @@ void download_confirm(struct client *c, const struct results_release_request *co
 	if (client_call(c, RPC_RESULTS_CONFIRM, id_none,
 			ARGUMENTS(results_release_request_encode, confirmation), CONFIRM_TIMEOUT_MS,
 			NULL) != EXIT_OK)
-		fail(EXIT_OK,
-		     "warning: the cluster keeps the results, as if they were not downloaded: %s",
-		     c->error);
+		print_warning("the cluster keeps the results, as if they were not downloaded: %s",
+			      c->error);
 }
 
 static int download(struct downloader *d, const char *job)
@@ -603,17 +602,17 @@ static void mention_directory(const struct downloader *d)
 	if (d->is_array)
 		text_append(job, sizeof(job), ".%u", d->kept_index);
 	if (packing_plan_request(d->c, job, "", &plan) != EXIT_OK)
-		fail(EXIT_OK, "`witan job fetch %s PATH` would be refused: %s", job, d->c->error);
+		print_notice("`witan job fetch %s PATH` would be refused: %s", job, d->c->error);
 	else if (d->kept_directory == DIRECTORY_UNPACKED)
-		fail(EXIT_OK,
-		     "the files stay on the worker; `witan job fetch %s` packs them again, and "
-		     "`witan job fetch %s PATH` gets a part",
-		     job, job);
+		print_notice(
+			"the files stay on the worker; `witan job fetch %s` packs them again, and "
+			"`witan job fetch %s PATH` gets a part",
+			job, job);
 	else
-		fail(EXIT_OK,
-		     "the job's directory stays on the worker for now; `witan job fetch %s PATH` "
-		     "gets any path from it, or all with `.`",
-		     job);
+		print_notice("the job's directory stays on the worker for now; `witan job fetch %s "
+			     "PATH` "
+			     "gets any path from it, or all with `.`",
+			     job);
 }
 
 /* The pages do not tell a cancelled element from one that has failed. */
@@ -628,11 +627,10 @@ static void mention_cancelled(const struct downloader *d)
 			       job_detail_cell(&array, JOB_COLUMN_ARRAY_ERRORED).number;
 
 	if (count > 0)
-		fail(EXIT_OK,
-		     "warning: %" PRIu64
-		     " of the array's elements were cancelled, so their files may be "
-		     "missing or incomplete",
-		     count);
+		print_warning("%" PRIu64
+			      " of the array's elements were cancelled, so their files may be "
+			      "missing or incomplete",
+			      count);
 }
 
 /* `d` has only its client, its directory and its options. */
@@ -682,9 +680,8 @@ static int download_merged(struct downloader *d, const char *job)
 			 "`witan job fetch %.8s --results DIRECTORY` gets them all. ",
 			 d->confirmation.prefix);
 	if (d->may_lack_versions && has_stage)
-		fail(EXIT_OK,
-		     "warning: this copy may lack some files, so keep that archive; `tar -x "
-		     "--backup=numbered` unpacks every version in it");
+		print_warning("this copy may lack some files, so keep that archive; `tar -x "
+			      "--backup=numbered` unpacks every version in it");
 	else if (d->may_lack_versions)
 		download_warn_unconfirmed(d->confirmation.prefix, advice);
 	else

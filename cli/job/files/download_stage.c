@@ -369,11 +369,11 @@ void download_stage_mention(struct id array)
 
 	set_path(&stage, ".");
 	if (access(stage.path, F_OK) == 0)
-		fail(EXIT_OK,
-		     "%s/" STAGE_ARCHIVES_FILE
-		     " keeps the files that have arrived so far, which the "
-		     "cluster may no longer have. In this directory, `witan job fetch %.8s` "
-		     "delivers "
-		     "them with the rest; if this disk lacks room, add --to DIRECTORY",
-		     stage.path, id_text(array).s);
+		print_notice(
+			"%s/" STAGE_ARCHIVES_FILE
+			" keeps the files that have arrived so far, which the "
+			"cluster may no longer have. In this directory, `witan job fetch %.8s` "
+			"delivers "
+			"them with the rest; if this disk lacks room, add --to DIRECTORY",
+			stage.path, id_text(array).s);
 }

@@ -220,10 +220,9 @@ static void give_up(struct early_download *e)
 		e->rounds->confirms = e->rounds->takes_output = false;
 		return;
 	}
-	fail(EXIT_OK,
-	     "warning: cannot keep more of the elements' files in this directory: %s; the rest "
-	     "stay on their workers until the job has ended",
-	     strerror(e->errnum));
+	print_warning("cannot keep more of the elements' files in this directory: %s; the rest "
+		      "stay on their workers until the job has ended",
+		      strerror(e->errnum));
 	element_rounds_stop_confirming(e->rounds);
 }
 

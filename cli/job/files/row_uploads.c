@@ -172,8 +172,8 @@ void row_uploads_warn_of_missing(const struct row_uploads *uploads, const struct
 			first = path;
 	}
 	if (count > 0)
-		fail(EXIT_OK, "warning: %u path(s) to upload do not exist, such as %.*s", count,
-		     BYTES_ARG(first));
+		print_warning("%u path(s) to upload do not exist, such as %.*s", count,
+			      BYTES_ARG(first));
 }
 
 /* --- Sending --- */

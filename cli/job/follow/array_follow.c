@@ -108,10 +108,10 @@ void array_reading_end(struct client *c, const struct follow_options *options, b
 
 void array_report_unreachable(struct id array, uint32_t count)
 {
-	fail(EXIT_OK,
-	     "the output of %u %s is on a worker that does not answer; `witan logs %.8s` prints it "
-	     "once the worker is back",
-	     count, count == 1 ? "element" : "elements", id_text(array).s);
+	print_notice("the output of %u %s is on a worker that does not answer; `witan logs %.8s` "
+		     "prints it "
+		     "once the worker is back",
+		     count, count == 1 ? "element" : "elements", id_text(array).s);
 }
 
 /* --- Rounds --- */
@@ -390,8 +390,8 @@ static int follow_elements(struct array_follower *f)
 		return code;
 	if (job_array_count(&f->rounds.job.range) <= HISTORY_MAX || !is_stdout_discarded())
 		return take_all_output(f);
-	fail(EXIT_OK, "the array is too large to stream its output; use `witan logs %s.INDEX`",
-	     id_text(array).s);
+	print_notice("the array is too large to stream its output; use `witan logs %s.INDEX`",
+		     id_text(array).s);
 	set_reader(f->rounds.c, array, (struct array_reader_request){0}, RELEASE_TIMEOUT_MS);
 	f->output.ordered = NULL;
 	return f->download ? follow_while_running(f) : EXIT_OK;
@@ -402,8 +402,8 @@ static void report_lost_output(const struct array_output *output)
 	if (output->unreachable_count > 0)
 		array_report_unreachable(output->options->job, output->unreachable_count);
 	if (output->unreachable_count == 0 || output->has_gone)
-		fail(EXIT_OK, "the output of some elements is no longer available; submit them "
-			      "again to get it");
+		print_notice("the output of some elements is no longer available; submit them "
+			     "again to get it");
 }
 
 static int follow_to_end(struct array_follower *f, struct follow_result *out)

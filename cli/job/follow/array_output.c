@@ -387,8 +387,8 @@ static int print_again(struct array_output *a, const struct batch_element *eleme
 	struct follow_options options = *a->options;
 	struct follow_result result;
 
-	fail(EXIT_OK, "element %u was retried; its new output follows",
-	     index_at(a, element->position));
+	print_notice("element %u was retried; its new output follows",
+		     index_at(a, element->position));
 	options.job = element->status.job;
 	options.report_progress = options.report_waiting = false;
 	const int code = follow_job(a->rounds->c, &options, &result);

@@ -555,10 +555,9 @@ static void stop_copying(struct early_output *e, struct held_attempt_output *a, 
 {
 	a->phase = PHASE_NO_ROOM;
 	if (!e->has_warned)
-		fail(EXIT_OK,
-		     "warning: cannot copy the output of running job %.8s: %s; that job may wait "
-		     "for up to an hour",
-		     id_text(a->merge.attempt.job).s, reason);
+		print_warning("cannot copy the output of running job %.8s: %s; that job may wait "
+			      "for up to an hour",
+			      id_text(a->merge.attempt.job).s, reason);
 	e->has_warned = true;
 }
 

@@ -100,7 +100,7 @@ static void request_status(struct follower *f)
 static void notify_user(const struct follower *f, const char *text)
 {
 	if (!f->options->quiet && text[0])
-		fail(EXIT_OK, "%s", text);
+		print_notice("%s", text);
 }
 
 /* --- printing --- */
@@ -269,8 +269,8 @@ static void finish_tail(struct follower *f)
 	if (!f->printer.has_gap)
 		f->output_cut = f->output_lost = f->output_has_gone = false;
 	if (needs_more) {
-		fail(EXIT_OK, "--tail prints at most %u MiB; pipe the whole output to `tail`",
-		     TAIL_BYTES_MAX >> 20);
+		print_notice("--tail prints at most %u MiB; pipe the whole output to `tail`",
+			     TAIL_BYTES_MAX >> 20);
 		f->output_cut = true;
 	}
 }
@@ -492,7 +492,7 @@ static void report_delay(struct follower *f, const struct rpc_response *response
 	    (f->status.unknown || f->options->quiet))
 		return;
 	f->delay_reported = true;
-	fail(EXIT_OK, "cannot fetch the output: %.*s; waiting for it", BYTES_ARG(response->error));
+	print_notice("cannot fetch the output: %.*s; waiting for it", BYTES_ARG(response->error));
 }
 
 /* Returns true if the next request should wait a moment. */
@@ -542,7 +542,7 @@ static void handle_response(struct follower *f, uint64_t request_id,
 			return;
 		}
 		if (!f->director_lost && response->code != EXIT_TIMEOUT && !f->options->quiet)
-			fail(EXIT_OK, "waiting for the director: %.*s", BYTES_ARG(response->error));
+			print_notice("waiting for the director: %.*s", BYTES_ARG(response->error));
 		f->director_lost = true;
 		*back_off = true;
 		return;
@@ -614,7 +614,7 @@ static int report_refusal(struct follower *f)
 	if (f->refusal == OUTPUT_NO_SUCH_STEP)
 		return fail(EXIT_USAGE, "the job has no step `%s`", f->options->step);
 	if (f->refusal == OUTPUT_NO_SUCH_ATTEMPT) {
-		fail(EXIT_OK, "the job has no attempt %u", f->options->attempt);
+		print_notice("the job has no attempt %u", f->options->attempt);
 		f->output_has_gone = f->output_lost = true;
 	}
 	return EXIT_OK;
@@ -717,7 +717,7 @@ static void suggest_earlier_attempt(const struct follower *f)
 static void report_end_of_log(const struct follower *f)
 {
 	if (f->options->until_end && f->status.output_is_log && f->job_ended)
-		fail(EXIT_OK, "the job has ended: %s", job_status_failure(&f->status).s);
+		print_notice("the job has ended: %s", job_status_failure(&f->status).s);
 }
 
 /* Only a release before the end is confirmed, because the job could wait for this reader otherwise. */

@@ -74,7 +74,7 @@ static bool save_in(const char *directory, struct ordered_output *o,
 
 static void report_directory(const char *directory)
 {
-	fail(EXIT_OK, "the output that `witan run` had taken but not printed is in %s", directory);
+	print_notice("the output that `witan run` had taken but not printed is in %s", directory);
 }
 
 void unprinted_output_save(struct ordered_output *o, const struct job_elements *array)

@@ -182,8 +182,8 @@ static void report_failed_arrays(struct client *c, const struct awaited_job *job
 		if (!id_is_none(jobs[i].failed_array) && failed++ < SUMMARIES_MAX)
 			failed_elements_report(c, jobs[i].failed_array, NULL, RESUME_NOT_ADVISED);
 	if (failed > SUMMARIES_MAX)
-		fail(EXIT_OK, "%u more arrays failed; `witan job wait ID` summarizes each",
-		     failed - SUMMARIES_MAX);
+		print_notice("%u more arrays failed; `witan job wait ID` summarizes each",
+			     failed - SUMMARIES_MAX);
 }
 
 int wait_for_jobs(struct client *c, const char *const *jobs, uint32_t count, uint64_t timeout_ms,

@@ -185,11 +185,11 @@ void command_warn_of_local_file(const struct command_line *line, const char *inp
 		const char *word = line->job_argv[i];
 
 		if (command_lacks_file(line, word)) {
-			fail(EXIT_OK, NOT_UPLOADED "add `--upload %s`%s", word, word,
-			     i == 0 ? program_advice(word) : "");
+			print_notice(NOT_UPLOADED "add `--upload %s`%s", word, word,
+				     i == 0 ? program_advice(word) : "");
 			return;
 		}
 	}
 	if (input_file[0])
-		fail(EXIT_OK, NOT_UPLOADED "add `--upload .`", input_file);
+		print_notice(NOT_UPLOADED "add `--upload .`", input_file);
 }

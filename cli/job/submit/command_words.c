@@ -59,10 +59,9 @@ static void warn_of_cache_in_path(void)
 		const struct bytes directory = bytes_split(rest, ':', &rest);
 
 		if (inheritance_is_in_cache(directory))
-			fail(EXIT_OK,
-			     "warning: --here leaves %.*s out of PATH, because it is in this "
-			     "worker's cache",
-			     BYTES_ARG(directory));
+			print_warning("--here leaves %.*s out of PATH, because it is in this "
+				      "worker's cache",
+				      BYTES_ARG(directory));
 	}
 }
 

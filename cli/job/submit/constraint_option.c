@@ -18,9 +18,8 @@ bool constraint_option_check(const char *value)
 		return false;
 	}
 	if (is_certified_constraint(bytes_of(value, strcspn(value, "="))))
-		fail(EXIT_OK,
-		     "warning: `%s` tests a label that any worker can set; for a certified label, "
-		     "write certified:KEY:VALUE, without `=`",
-		     value);
+		print_warning("`%s` tests a label that any worker can set; for a certified label, "
+			      "write certified:KEY:VALUE, without `=`",
+			      value);
 	return true;
 }

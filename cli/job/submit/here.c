@@ -194,10 +194,9 @@ static int make_proof(struct here *here)
 		return fail(EXIT_ERROR, "--here: cannot identify this directory: %s",
 			    strerror(errno));
 	if (!here_proof_has_witness(&proof))
-		fail(EXIT_OK,
-		     "warning: only this machine can run the job: to recognize the directory, "
-		     "others need a file in it, and that cannot be written: %s",
-		     strerror(inner_error));
+		print_warning("only this machine can run the job: to recognize the directory, "
+			      "others need a file in it, and that cannot be written: %s",
+			      strerror(inner_error));
 	proof.site = site_of(&proof);
 	buffer_init(&here->proof, HERE_PROOF_MAX);
 	must_ok(here_proof_encode(&proof, &here->proof));

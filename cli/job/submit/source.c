@@ -64,7 +64,7 @@ static int report_mistakes(const struct job_source *source, const struct job_fil
 	for (struct bytes rest = buffer_bytes(&file->warnings); rest.len > 0;) {
 		const struct bytes line = bytes_split(rest, '\n', &rest);
 
-		fail(EXIT_OK, "warning: %.*s", BYTES_ARG(line));
+		print_warning("%.*s", BYTES_ARG(line));
 	}
 	return file->mistake[0] ? fail(EXIT_USAGE, "%s", file->mistake) : EXIT_OK;
 }

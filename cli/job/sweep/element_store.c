@@ -85,10 +85,9 @@ static int follow_into(struct element_store *store, const struct element_copy *c
 	if (result.stdout_closed)
 		return fail(EXIT_ERROR, "cannot write the output in %s", path);
 	if (result.output_cut)
-		fail(EXIT_OK,
-		     "warning: the output in %s has a gap: it exceeded --max-output, or the "
-		     "worker's disk or disk quota was full",
-		     path);
+		print_warning("the output in %s has a gap: it exceeded --max-output, or the "
+			      "worker's disk or disk quota was full",
+			      path);
 	copy->entry->is_cut = result.output_cut;
 	store->has_cut_output = store->has_cut_output || result.output_cut;
 	if (result.worker_is_silent)
@@ -214,9 +213,9 @@ static void explain_unsaved(struct element_store *store, const struct element_co
 		return;
 	for (struct bytes rest = status.err_tail; rest.len > 0;)
 		last = bytes_split(rest, '\n', &rest);
-	fail(EXIT_OK, "%s: the element saved no files (%s)%s%.*s", copy->download.directory,
-	     job_status_failure(&status).s, last.len > 0 ? "; its stderr ends with: " : "",
-	     BYTES_ARG(last));
+	print_notice("%s: the element saved no files (%s)%s%.*s", copy->download.directory,
+		     job_status_failure(&status).s, last.len > 0 ? "; its stderr ends with: " : "",
+		     BYTES_ARG(last));
 	store->has_explained_unsaved = true;
 }
 

@@ -228,7 +228,7 @@ static struct failure_causes print_groups(struct client *c, struct id array,
 	struct failure_groups groups;
 
 	if (pipeline_run(&pipeline, c) != EXIT_OK)
-		fail(EXIT_OK, "cannot read all failed elements: %s", c->error);
+		print_notice("cannot read all failed elements: %s", c->error);
 	failure_groups_build(collector.failures, collector.count, &groups);
 	for (uint32_t i = 0; i < groups.count; i++)
 		print_group(c, array, &groups.groups[i]);
@@ -299,8 +299,8 @@ void failed_elements_report(struct client *c, struct id array, const char *resul
 
 	if (job_detail_read(c, id.s, &job) != EXIT_OK ||
 	    read_failed(c, &job.table, &failed) != EXIT_OK) {
-		fail(EXIT_OK, "cannot list the failed elements: %s; try `witan job show %.8s`",
-		     c->error, id.s);
+		print_notice("cannot list the failed elements: %s; try `witan job show %.8s`",
+			     c->error, id.s);
 		return;
 	}
 	const struct failed_elements cancelled = read_cancelled(&job.table, &failed);
@@ -317,8 +317,8 @@ void failed_elements_report(struct client *c, struct id array, const char *resul
 		print_commands(array, failed.has_upload, results, resume, causes);
 	if (failed.count < failed.total && failed.count < FAILED_INDEXES_MAX &&
 	    resume != RESUME_UNDER_WAY)
-		fail(EXIT_OK, "elements that have left the job history cannot be retried; to run "
-			      "them, submit the array again");
+		print_notice("elements that have left the job history cannot be retried; to run "
+			     "them, submit the array again");
 	free(cancelled.indexes);
 	free(failed.indexes);
 }

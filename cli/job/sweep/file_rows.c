@@ -208,16 +208,15 @@ static size_t select_matches(const struct file_rows *rows, glob_t *found)
 		leave_out(rows, found->gl_pathv, found->gl_pathc, is_unnamed_result, &first);
 
 	if (count < found->gl_pathc)
-		fail(EXIT_OK, "--each-file leaves out the results of sweeps, such as %s", first);
+		print_notice("--each-file leaves out the results of sweeps, such as %s", first);
 	if (!rows->is_uploaded)
 		return count;
 	const size_t kept = leave_out(rows, found->gl_pathv, count, is_unnamed_credential, &first);
 
 	if (kept < count)
-		fail(EXIT_OK,
-		     "warning: --each-file leaves out %zu credential(s), such as %s; to send one, "
-		     "give its path without a wildcard",
-		     count - kept, first);
+		print_warning("--each-file leaves out %zu credential(s), such as %s; to send one, "
+			      "give its path without a wildcard",
+			      count - kept, first);
 	return kept;
 }
 
@@ -270,10 +269,9 @@ int file_rows_read(const char *pattern, bool is_uploaded, struct input_table *ta
 		return fail(EXIT_USAGE, "--each-file: no file matches `%s`%s", pattern,
 			    skipped > 0 ? "; for the files in directories, add /** to it" : "");
 	if (code == EXIT_OK && skipped > 0)
-		fail(EXIT_OK,
-		     "warning: --each-file leaves out %zu match(es) that are not files, such as "
-		     "%s; `**` searches subfolders",
-		     skipped, first_skipped);
+		print_warning("--each-file leaves out %zu match(es) that are not files, such as "
+			      "%s; `**` searches subfolders",
+			      skipped, first_skipped);
 	return code;
 }
 

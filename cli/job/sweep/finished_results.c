@@ -48,13 +48,14 @@ int finished_results_check(const struct results_directory *d)
 
 	if (!describe_problem(d, problem, sizeof(problem))) {
 		if (!d->header.is_resumed && d->header.element_count == 0)
-			fail(EXIT_OK,
-			     "warning: an earlier witan did not record whether %s has all rows",
-			     d->label);
+			print_warning("an earlier witan did not record whether %s has all rows",
+				      d->label);
 		return EXIT_OK;
 	}
-	if (finished_results_are_waived(d))
-		return fail(EXIT_OK, "warning: %s is not finished: %s", d->label, problem);
+	if (finished_results_are_waived(d)) {
+		print_warning("%s is not finished: %s", d->label, problem);
+		return EXIT_OK;
+	}
 	return fail(
 		EXIT_USAGE,
 		"%s is not finished: %s; repeat its command%s, or delete %s/" RESULTS_IGNORE_FILE

@@ -336,8 +336,8 @@ static int print_retried(struct gatherer *g)
 		if (element->attempt <= element->printed_attempt ||
 		    element->entry.stored_attempt != element->attempt)
 			continue;
-		fail(EXIT_OK, "element %u was retried; its new output follows",
-		     element->entry.index);
+		print_notice("element %u was retried; its new output follows",
+			     element->entry.index);
 		code = print_entry(&g->store, &element->entry, g->output);
 	}
 	return code;
@@ -483,10 +483,10 @@ static void mention_failed_files(const struct gatherer *g)
 	for (const struct gathered_row *e = g->rows.items; e < g->rows.items + g->rows.count; e++) {
 		if (e->has_succeeded || e->entry.stored_attempt == 0)
 			continue;
-		fail(EXIT_OK,
-		     "a failed row's output and files are in a folder such as %s/%s; the files' "
-		     "names end with ~",
-		     g->directory->path, e->entry.name);
+		print_notice(
+			"a failed row's output and files are in a folder such as %s/%s; the files' "
+			"names end with ~",
+			g->directory->path, e->entry.name);
 		return;
 	}
 }
@@ -502,10 +502,10 @@ static void mention_cancelled(const struct gatherer *g)
 		if (e->is_cancelled && e->gap == GAP_NONE && count++ == 0)
 			first = e;
 	if (first)
-		fail(EXIT_OK,
-		     "%u of %u elements (first index %u) were cancelled, as the tables show; to "
-		     "run them, repeat `witan run` with --results and --resume",
-		     count, g->rows.count, first->entry.index);
+		print_notice(
+			"%u of %u elements (first index %u) were cancelled, as the tables show; to "
+			"run them, repeat `witan run` with --results and --resume",
+			count, g->rows.count, first->entry.index);
 }
 
 static int finish(struct gatherer *g, const struct results_release_request *confirmation)
@@ -551,25 +551,25 @@ static int finish(struct gatherer *g, const struct results_release_request *conf
 	if (results_tree_report(g->directory) != EXIT_OK && code == EXIT_OK)
 		code = EXIT_ERROR;
 	if (code == EXIT_OK && isatty(STDERR_FILENO))
-		fail(EXIT_OK, "the results are listed in %s/" RESULTS_TABLE, g->directory->path);
+		print_notice("the results are listed in %s/" RESULTS_TABLE, g->directory->path);
 	return code;
 }
 
 static void report_stop(const struct gatherer *g)
 {
-	fail(EXIT_OK,
-	     "gathering has stopped; once the cause is fixed, `witan job fetch %.8s --results %s` "
-	     "continues",
-	     id_text(g->job.job).s, shell_word(g->directory->path).s);
+	print_notice("gathering has stopped; once the cause is fixed, `witan job fetch %.8s "
+		     "--results %s` "
+		     "continues",
+		     id_text(g->job.job).s, shell_word(g->directory->path).s);
 }
 
 /* A plain `job fetch` would lack the elements that the results directory has confirmed. */
 static void mention_stage(const struct gatherer *g)
 {
-	fail(EXIT_OK,
-	     "%s keeps files that the cluster may no longer have, so repeat this command only in "
-	     "this directory",
-	     g->store.downloads.stage.path);
+	print_notice("%s keeps files that the cluster may no longer have, so repeat this command "
+		     "only in "
+		     "this directory",
+		     g->store.downloads.stage.path);
 }
 
 /* Saves what it has, even after a failure or an interrupt. */
@@ -596,13 +596,13 @@ void gather_mention(const struct command_line *line, struct id job)
 	const char *named_by = option_value(line, "--results-by");
 
 	if (directory)
-		fail(EXIT_OK,
-		     "`witan job fetch %.8s --results %s%s%s` gathers the remaining results",
-		     id_text(job).s, shell_word(directory).s, named_by ? " --results-by " : "",
-		     named_by ? shell_word(named_by).s : "");
+		print_notice(
+			"`witan job fetch %.8s --results %s%s%s` gathers the remaining results",
+			id_text(job).s, shell_word(directory).s, named_by ? " --results-by " : "",
+			named_by ? shell_word(named_by).s : "");
 	if (directory && option_is_known(line, "--resume"))
-		fail(EXIT_OK, "to finish the sweep, repeat this command%s",
-		     option_is_set(line, "--resume") ? "" : " with --resume");
+		print_notice("to finish the sweep, repeat this command%s",
+			     option_is_set(line, "--resume") ? "" : " with --resume");
 }
 
 int gather_results(const struct command_line *line, struct client *c, const char *job,

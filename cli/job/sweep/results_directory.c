@@ -434,7 +434,7 @@ int results_directory_open_any(struct results_directory *d, const char *path, co
 	if (code != EXIT_OK)
 		return code;
 	if (!try_to_lock(d)) {
-		fail(EXIT_OK, "waiting for another witan command, which is writing to %s", path);
+		print_notice("waiting for another witan command, which is writing to %s", path);
 		if (TEMP_FAILURE_RETRY(flock(d->fd, LOCK_EX)) != 0)
 			return fail_on(d, "lock", "");
 	}
@@ -657,9 +657,8 @@ static int claim_exact_table(struct results_directory *d)
 	d->header.has_exact_table = true;
 	if (!name_exists_at(d->fd, RESULTS_EXACT_TABLE))
 		return EXIT_OK;
-	fail(EXIT_OK,
-	     "warning: moving the earlier %s/" RESULTS_EXACT_TABLE " to " REPLACED_DIRECTORY,
-	     d->path);
+	print_warning("moving the earlier %s/" RESULTS_EXACT_TABLE " to " REPLACED_DIRECTORY,
+		      d->path);
 	return results_directory_set_aside(d, RESULTS_EXACT_TABLE, &(uint32_t){0});
 }
 

@@ -60,25 +60,25 @@ static void report_gap(const struct results_gaps *gaps, enum results_gap gap, st
 		 gaps->total, gaps->counts[gap] == 1 ? "index" : "first index",
 		 gaps->first_index[gap]);
 	if (gaps->is_cancelled && (gap == GAP_NEVER_SAVED || gap == GAP_HELD_BACK))
-		fail(EXIT_OK,
-		     "%s %s; the job was cancelled, so submit them again, by repeating `witan run` "
-		     "with --resume",
-		     elements, text->cause);
+		print_notice("%s %s; the job was cancelled, so submit them again, by repeating "
+			     "`witan run` "
+			     "with --resume",
+			     elements, text->cause);
 	else if (gap == GAP_CANCELLED)
-		fail(EXIT_OK,
-		     "%s %s; `witan job retry %.8s.%u` runs one again, and `witan job %s %.8s "
-		     "--results %s` %s",
-		     elements, text->cause, id_text(job).s, gaps->first_index[gap], text->verb,
-		     id_text(job).s, shell_word(directory).s, text->advice);
+		print_notice(
+			"%s %s; `witan job retry %.8s.%u` runs one again, and `witan job %s %.8s "
+			"--results %s` %s",
+			elements, text->cause, id_text(job).s, gaps->first_index[gap], text->verb,
+			id_text(job).s, shell_word(directory).s, text->advice);
 	else if ((gap == GAP_NEVER_SAVED || gap == GAP_HELD_BACK) &&
 		 job_sources_have_row_uploads(job))
-		fail(EXIT_OK, "%s %s; `witan run` with --resume %s", elements, text->cause,
-		     text->advice);
+		print_notice("%s %s; `witan run` with --resume %s", elements, text->cause,
+			     text->advice);
 	else if (text->verb)
-		fail(EXIT_OK, "%s %s; `witan job %s %.8s --results %s` %s", elements, text->cause,
-		     text->verb, id_text(job).s, shell_word(directory).s, text->advice);
+		print_notice("%s %s; `witan job %s %.8s --results %s` %s", elements, text->cause,
+			     text->verb, id_text(job).s, shell_word(directory).s, text->advice);
 	else
-		fail(EXIT_OK, "%s %s; %s", elements, text->cause, text->advice);
+		print_notice("%s %s; %s", elements, text->cause, text->advice);
 }
 
 int results_gaps_report(const struct results_gaps *gaps, struct id job, const char *directory)

@@ -190,10 +190,9 @@ static void mention_left_out(const struct input_check *check, const struct uploa
 			memcpy(first, path, sizeof(first));
 	}
 	if (count > 0)
-		fail(EXIT_OK,
-		     "warning: the upload leaves out the results of %u sweep(s), such as %s; if "
-		     "the job reads them, add `--upload %s`",
-		     count, first, shell_word(first).s);
+		print_warning("the upload leaves out the results of %u sweep(s), such as %s; if "
+			      "the job reads them, add `--upload %s`",
+			      count, first, shell_word(first).s);
 }
 
 static int check_upload(struct input_check *check, const char *directory, struct bytes paths)

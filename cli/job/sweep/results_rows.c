@@ -268,11 +268,13 @@ static int report_lacking(const struct next_stage *stage)
 
 	if (stage->lacking_count == 0)
 		return EXIT_OK;
-	if (finished_results_are_waived(stage->d))
-		return fail(EXIT_OK,
-			    "warning: leaving out %u row(s) of %s that lack a metric, such as %s, "
-			    "which has no `%s`",
-			    stage->lacking_count, path, stage->first_lacking, stage->first_lacked);
+	if (finished_results_are_waived(stage->d)) {
+		print_warning("leaving out %u row(s) of %s that lack a metric, such as %s, "
+			      "which has no `%s`",
+			      stage->lacking_count, path, stage->first_lacking,
+			      stage->first_lacked);
+		return EXIT_OK;
+	}
 	return fail(EXIT_USAGE,
 		    "%u row(s) of %s lack a metric that the job uses, such as %s, which has no "
 		    "`%s`; to leave them out, delete %s/" RESULTS_IGNORE_FILE,

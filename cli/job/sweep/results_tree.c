@@ -375,9 +375,8 @@ int results_tree_withdraw(const struct results_directory *d, const struct result
 		else if (is_unchanged && !is_place_taken(errno))
 			return fail_on(d, "move", file.name);
 		else
-			fail(EXIT_OK,
-			     "warning: %s/%s is outdated, but stays, as you have changed it",
-			     d->label, file.name);
+			print_warning("%s/%s is outdated, but stays, as you have changed it",
+				      d->label, file.name);
 	}
 	return EXIT_OK;
 }

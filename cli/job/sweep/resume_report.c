@@ -85,8 +85,8 @@ int resume_ask(const struct sweep_plan *plan, const char *directory, enum earlie
 		const struct row_group *rows = &plan->kept[i];
 
 		if (rows->count > 0)
-			fail(EXIT_OK, "%u row%s in %s %s: %s", rows->count, plural(rows->count),
-			     directory, differences[i], list_names(rows).s);
+			print_notice("%u row%s in %s %s: %s", rows->count, plural(rows->count),
+				     directory, differences[i], list_names(rows).s);
 	}
 	if (!isatty(STDIN_FILENO) || !isatty(STDERR_FILENO))
 		return fail(EXIT_USAGE,
@@ -108,28 +108,28 @@ static void report_assumed(const struct sweep_plan *plan)
 	const struct row_group *assumed = &plan->kept[ORIGIN_ASSUMED];
 
 	if (assumed->count > 0)
-		fail(EXIT_OK,
-		     "an earlier witan did not record all that %u row%s came from, so changes "
-		     "count "
-		     "from now on; `--earlier-rows repeat` runs them again: %s",
-		     assumed->count, plural(assumed->count), list_names(assumed).s);
+		print_notice(
+			"an earlier witan did not record all that %u row%s came from, so changes "
+			"count "
+			"from now on; `--earlier-rows repeat` runs them again: %s",
+			assumed->count, plural(assumed->count), list_names(assumed).s);
 }
 
 void resume_report(const struct sweep_plan *plan, const struct results_directory *d, bool is_first)
 {
-	fail(EXIT_OK, "keeping %u row%s in %s, and running %u", plan->kept_count,
-	     plural(plan->kept_count), d->label, plan->run_count);
+	print_notice("keeping %u row%s in %s, and running %u", plan->kept_count,
+		     plural(plan->kept_count), d->label, plan->run_count);
 	for (enum run_reason i = 0; i < RUN_REASON_COUNT && !is_first; i++) {
 		const struct row_group *rows = &plan->running[i];
 
 		if (rows->count > 0)
-			fail(EXIT_OK, "running %u row%s %s: %s", rows->count, plural(rows->count),
-			     run_reasons[i], list_names(rows).s);
+			print_notice("running %u row%s %s: %s", rows->count, plural(rows->count),
+				     run_reasons[i], list_names(rows).s);
 	}
 	if (plan->removed.count > 0)
-		fail(EXIT_OK,
-		     "moving the result%s of %u corrected or deleted row%s to %s/.replaced: %s",
-		     plural(plan->removed.count), plan->removed.count, plural(plan->removed.count),
-		     d->path, list_names(&plan->removed).s);
+		print_notice(
+			"moving the result%s of %u corrected or deleted row%s to %s/.replaced: %s",
+			plural(plan->removed.count), plan->removed.count,
+			plural(plan->removed.count), d->path, list_names(&plan->removed).s);
 	report_assumed(plan);
 }

@@ -27,7 +27,7 @@ static void mention_data(const struct results_directory *d, const char *path, co
 	static bool has_mentioned;
 
 	if (!has_mentioned)
-		fail(EXIT_OK, "%s/%s %s; further such rows are not named", d->path, path, reason);
+		print_notice("%s/%s %s; further such rows are not named", d->path, path, reason);
 	has_mentioned = true;
 }
 

@@ -63,7 +63,7 @@ static void print_messages(int fd, const char *directory)
 
 		if (line.len > prefix_len && memcmp(line.data, MESSAGE_PREFIX, prefix_len) == 0)
 			line = bytes_of(line.data + prefix_len, line.len - prefix_len);
-		fail(EXIT_OK, "%s: %.*s", directory, BYTES_ARG(line));
+		print_notice("%s: %.*s", directory, BYTES_ARG(line));
 	}
 }
 

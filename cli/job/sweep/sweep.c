@@ -419,10 +419,10 @@ static void restore_index(struct sweep *sweep, struct client *c)
 
 	d->header = sweep->earlier_header;
 	if (is_key_taken)
-		fail(EXIT_OK,
-		     "an interrupted command has submitted a job for %s; repeat this command to "
-		     "follow it",
-		     d->path);
+		print_notice(
+			"an interrupted command has submitted a job for %s; repeat this command to "
+			"follow it",
+			d->path);
 	d->header.is_resumed = d->header.is_resumed || id_is_none(d->header.job);
 	if (results_directory_write_index(d, d->entries) == EXIT_OK)
 		put_back_outdated(sweep);

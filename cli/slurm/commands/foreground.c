@@ -143,7 +143,7 @@ static int await_allocation(const struct slurm_options *options, struct allocati
 	    !job_state_is_assigned(status.state))
 		announce(options, slurm_printf("Pending job allocation %u", a->number));
 	if (slurm_option(options, "hold"))
-		fail(0, "job %u is held", a->number);
+		print_notice("job %u is held", a->number);
 	const int code = session_await_job(client, a->job, &a->place, &a->has_ended);
 
 	a->signal_number = *client->interrupted;

@@ -118,7 +118,7 @@ static const char *selected_ids(const struct slurm_options *options)
 	struct words kept = {0};
 
 	if (list && ids.count == 0)
-		fail(0, "warning: --jobs is empty, so it selects no job");
+		print_warning("--jobs is empty, so it selects no job");
 	for (uint32_t i = 0; i < ids.count; i++) {
 		const char *id = ids.items[i];
 		const char *job = slurm_copy(bytes_of(id, strcspn(id, ".")));
@@ -126,7 +126,7 @@ static const char *selected_ids(const struct slurm_options *options)
 		if (!strchr(id, '.') || slurm_option(options, "allocations"))
 			words_add(&kept, job);
 		else if (slurm_job_reference(job))
-			fail(0, "warning: ignoring %s in --jobs: steps are not recorded", id);
+			print_warning("ignoring %s in --jobs: steps are not recorded", id);
 		else
 			exit(slurm_fail("Invalid job id %s", id));
 	}
@@ -302,7 +302,7 @@ static int report_missing_jobs(const struct slurm_jobs *jobs, struct period peri
 		return 0;
 	pages_warn_of_history(jobs->history_start_us, period.start_us);
 	if (jobs->partial.count > 0)
-		fail(0, "warning: %s", describe_partial_arrays(jobs));
+		print_warning("%s", describe_partial_arrays(jobs));
 	return 0;
 }
 
@@ -332,9 +332,8 @@ int sacct_run(struct slurm_options *options)
 	if (selects_present_state(options))
 		jobs.states = states;
 	if (states && differs_from_slurm(options, states))
-		fail(0,
-		     "warning: --state may select other jobs than in Slurm; give both --starttime "
-		     "and --endtime");
+		print_warning("--state may select other jobs than in Slurm; give both --starttime "
+			      "and --endtime");
 	report.period = read_period(options);
 	jobs.ended_since_us = report.period.start_us;
 	if (report.period.end_us != UINT64_MAX)

@@ -101,8 +101,8 @@ static struct words known_accounts(const struct words *users)
 		slurm_try(RPC_JOB_STATS, RPC_NO_ARGUMENTS, SLURM_RETRY_MS);
 
 	if (probe.code != EXIT_OK) {
-		fail(0, "warning: leaving out the accounts of earlier jobs: %s",
-		     slurm_copy(probe.error));
+		print_warning("leaving out the accounts of earlier jobs: %s",
+			      slurm_copy(probe.error));
 		return accounts;
 	}
 	AUTO_BUFFER used = BUFFER_INIT(SIZE_MAX / 2);

@@ -351,7 +351,7 @@ static bool is_true(const char *variable)
 		return false;
 	if (!strcasecmp(value, "true") || !strcasecmp(value, "T"))
 		return true;
-	fail(0, "warning: ignoring %s: it takes true or false", variable);
+	print_warning("ignoring %s: it takes true or false", variable);
 	return false;
 }
 
@@ -425,10 +425,9 @@ static void warn_of_name_list(const struct slurm_jobs *filter)
 			words_add(&spared, names.items[i]);
 	}
 	if (spared.count > 0)
-		fail(0,
-		     "warning: leaving the jobs named `%s`: --name takes one name, not a list; "
-		     "call scancel for each name",
-		     words_join(&spared, "` and `"));
+		print_warning("leaving the jobs named `%s`: --name takes one name, not a list; "
+			      "call scancel for each name",
+			      words_join(&spared, "` and `"));
 }
 
 /* Both are in ascending order. */
@@ -461,10 +460,9 @@ static void warn_of_variables(const struct slurm_options *given,
 	default_to_own_jobs(&jobs);
 	(void)slurm_jobs_read(&jobs);
 	if (!includes_all(selected, &jobs))
-		fail(0,
-		     "warning: leaving jobs that the command line alone would select; the "
-		     "environment adds the filter %s",
-		     words_join(&names, " and "));
+		print_warning("leaving jobs that the command line alone would select; the "
+			      "environment adds the filter %s",
+			      words_join(&names, " and "));
 }
 
 int scancel_run(struct slurm_options *options)

@@ -120,10 +120,9 @@ static bool handle_change(void *context, uint32_t item, const struct rpc_respons
 			slurm_fail("cannot update node %s: %s", name, slurm_copy(response->error));
 	else if (changes->action == WORKER_ACTION_ENABLE &&
 		 worker_admin_response_decode(response->body, &worker) == OK && worker.is_rebooting)
-		fail(0,
-		     "warning: %s takes no jobs until it has rebooted: see `scontrol "
-		     "cancel_reboot`",
-		     name);
+		print_warning("%s takes no jobs until it has rebooted: see `scontrol "
+			      "cancel_reboot`",
+			      name);
 	return true;
 }
 
@@ -141,7 +140,7 @@ static void select_nodes(const struct slurm_nodes *nodes, const struct words *na
 			changes->code =
 				slurm_fail("Invalid node name specified: %s", names->items[i]);
 		} else if (changes->action == WORKER_ACTION_QUERY && !node->drain.exists) {
-			fail(0, "warning: %s is not drained, so it keeps no reason", node->name);
+			print_warning("%s is not drained, so it keeps no reason", node->name);
 		} else if (!is_selected[node - nodes->items]) {
 			is_selected[node - nodes->items] = true;
 			changes->nodes[changes->count++] = node;

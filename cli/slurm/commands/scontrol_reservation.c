@@ -232,10 +232,9 @@ static int send_change(const char *verb, enum window_action action, const struct
 		return slurm_fail("cannot %s reservation %s: %s", verb, s->name,
 				  slurm_copy(response.error));
 	if (s->users && strcmp(s->users, "root") != 0)
-		fail(0,
-		     "warning: Users=%s has no effect: only an admin's `witan exec` runs in a "
-		     "maintenance window",
-		     s->users);
+		print_warning("Users=%s has no effect: only an admin's `witan exec` runs in a "
+			      "maintenance window",
+			      s->users);
 	return 0;
 }
 

@@ -157,7 +157,7 @@ static void warn_of_unknown_nodes(const struct words *names)
 		if (!slurm_nodes_find(&nodes, names->items[i]))
 			words_add(&unknown, names->items[i]);
 	if (unknown.count > 0)
-		fail(0, "warning: --nodelist has unknown nodes: %s", words_join(&unknown, ","));
+		print_warning("--nodelist has unknown nodes: %s", words_join(&unknown, ","));
 }
 
 static void read_jobs(const struct slurm_options *options, struct sorted_jobs *out)

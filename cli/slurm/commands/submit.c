@@ -419,7 +419,7 @@ static int send_request(struct submit_request *request, struct buffer *encoded, 
 		return slurm_fail(BAD_RESPONSE_MESSAGE);
 	/* Some programs take the last word of both streams as the id, so this comes first. */
 	if (accepted.warning[0])
-		fail(0, "warning: %s", accepted.warning);
+		print_warning("%s", accepted.warning);
 	*job = accepted.job;
 	return 0;
 }

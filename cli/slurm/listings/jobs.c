@@ -607,8 +607,7 @@ void slurm_jobs_warn_of_replaced_owner(const struct slurm_options *options,
 		return;
 	(void)slurm_jobs_visit(&both, ignore_job, NULL);
 	if (both.count > selected_count)
-		fail(0,
-		     "warning: of --me and --user, only the last counts; to select both, pass "
-		     "--user=%s,%s",
-		     slurm_user_name(getuid()), both.users);
+		print_warning("of --me and --user, only the last counts; to select both, pass "
+			      "--user=%s,%s",
+			      slurm_user_name(getuid()), both.users);
 }

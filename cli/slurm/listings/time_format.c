@@ -41,8 +41,8 @@ static const char *selected_format(const struct tm *when)
 	if (strchr(value, '%'))
 		return value;
 	if (!has_warned)
-		fail(0, "warning: ignoring SLURM_TIME_FORMAT: it takes standard, relative, or a "
-			"format such as %%H:%%M");
+		print_warning("ignoring SLURM_TIME_FORMAT: it takes standard, relative, or a "
+			      "format such as %%H:%%M");
 	has_warned = true;
 	return STANDARD_FORMAT;
 }

@@ -42,7 +42,7 @@ struct placement {
 void slurm_warn(const struct slurm_options *options, const char *text)
 {
 	if (!slurm_option(options, "quiet"))
-		fail(0, "warning: %s", text);
+		print_warning("%s", text);
 }
 
 /* Returns false if the partition does not exist. */

@@ -28,7 +28,7 @@ void query_variables_read(struct slurm_options *options, const struct query_vari
 			exit(slurm_fail("the filter %s is not supported; unset it",
 					variable->name));
 		if (!variable->option)
-			fail(0, "warning: ignoring %s, which is not supported", variable->name);
+			print_warning("ignoring %s, which is not supported", variable->name);
 		else if (!is_overridden(options, variable))
 			slurm_option_set(options, variable->option, value);
 	}
@@ -50,8 +50,8 @@ void query_warn_of_other_clusters(const char *option)
 	const char *list = query_other_clusters(option);
 
 	if (list)
-		fail(0, "warning: ignoring %s=%s: the only cluster is " SLURM_CLUSTER_NAME,
-		     option ? "--clusters" : "SLURM_CLUSTERS", list);
+		print_warning("ignoring %s=%s: the only cluster is " SLURM_CLUSTER_NAME,
+			      option ? "--clusters" : "SLURM_CLUSTERS", list);
 }
 
 void query_begin_report(const struct slurm_options *options, struct slurm_format *format,

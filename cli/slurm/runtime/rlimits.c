@@ -68,9 +68,9 @@ void slurm_rlimits_apply(const struct slurm_rlimits *limits)
 			wanted = MAX(wanted, own.rlim_cur);
 		/* As in Slurm, the job goes on, and its own standard error says so. */
 		if (limits->is_requested && wanted > own.rlim_max)
-			fail(0, "warning: cannot propagate %s: the hard limit on %s is %llu",
-			     known[i].name, getenv("SLURMD_NODENAME"),
-			     (unsigned long long)own.rlim_max);
+			print_warning("cannot propagate %s: the hard limit on %s is %llu",
+				      known[i].name, getenv("SLURMD_NODENAME"),
+				      (unsigned long long)own.rlim_max);
 		own.rlim_cur = MIN(wanted, own.rlim_max);
 		(void)setrlimit(known[i].resource, &own);
 	}
