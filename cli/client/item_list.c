@@ -87,7 +87,9 @@ void item_list_call_with(const struct pipeline *requests, struct client *c, item
 	struct item_list list = {.requests = requests};
 	char key[sizeof(c->key)];
 
-	failover_use_key(c, requests->method);
+	/* With --no-wait, a change is sent once, and a failure says if its outcome is unknown. */
+	if (c->wait != WAIT_DECLINED)
+		failover_use_key(c, requests->method);
 	memcpy(key, c->key, sizeof(key));
 	while (item_list_count_left(&list) > 0) {
 		memcpy(c->key, key, sizeof(key));
