@@ -113,7 +113,8 @@ STATES = {
                                      "sched/shared/api/worker_columns.h": r'WORKER_TEXT_DRAINED +"(.*?)"'},
     ("status.md", "Director states"): {"sched/shared/api/role.c": r'\[ROLE_(?!CAUSE_)\w+\] = "(.*?)"'},
     # The health conditions, which have a level, are in status.md.
-    ("problems.md", "Kinds"): {"sched/shared/api/problem_kinds.h": r'X\(PROBLEM_\w+, "(.*?)"(?![^\t]*(?:\t  [^\t]*)*\.level)'},
+    ("problems.md", "Kinds"): {
+        "sched/shared/api/problem_kinds.h": r'X\(PROBLEM_\w+, "(.*?)"(?![^\t]*(?:\t  [^\t]*)*\.level)'},
 }
 
 

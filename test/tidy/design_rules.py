@@ -19,8 +19,8 @@ MESSAGE = re.compile(r"\b(?:\w+_)?(?:reason|error|detail|why|refusal|message|err
 FIXED_TEXT = re.compile(r'"|\b[A-Z][A-Z_]+\b|_(?:name|text)\(')
 
 # These files read the messages of earlier releases, or of other programs.
-READERS_OF_MESSAGES = ("sched/shared/old_data/job_reasons.c", "sched/shared/proto/released_texts.c", "sched/worker/image/pull_error.c",
-                       "discovery/azure_identity.c", "net/fetch/http.c")
+READERS_OF_MESSAGES = ("sched/shared/old_data/job_reasons.c", "sched/shared/proto/released_texts.c",
+                       "sched/worker/image/pull_error.c", "discovery/azure_identity.c", "net/fetch/http.c")
 # These comparisons affect only the wording of another message.
 WORDING = {
     "cli/client/failover.c": {"strstr(c->error, CLIENT_OUTCOME_UNKNOWN)"},
