@@ -1,6 +1,7 @@
 #!/usr/bin/python3 -B
-"""The labs' wait_for() outlasts an early state, and hides no failed check."""
+"""The labs' wait_for() outlasts an early state, and hides no failed check. A lab fails for an unknown check."""
 import json
+import subprocess
 import sys
 import traceback
 import unittest
@@ -36,6 +37,15 @@ class Waits(unittest.TestCase):
             states = [right, wrong]
             with self.assertRaises(error):
                 wait_for("the state", lambda: [check(states.pop())])
+
+
+class Selection(unittest.TestCase):
+    def test_a_lab_fails_if_an_argument_names_no_check(self) -> None:
+        lab = "import cluster; print(*filter(cluster.is_selected, ['one', 'two']))"
+        for names, code, output in ([], 0, "one two\n"), (["two"], 0, "two\n"), (["two", "tow"], 1, "two\n"):
+            result = subprocess.run([sys.executable, "-B", "-c", lab, "witan", *names], capture_output=True, text=True,
+                                    cwd=Path(__file__).parent / "lab")
+            self.assertEqual((result.returncode, result.stdout, "tow" in result.stderr), (code, output, code != 0))
 
 
 if __name__ == "__main__":

@@ -11,6 +11,7 @@ it. Each node has its own network namespace on a bridge, and uses the default po
 With begin("name", secure=True), each node enrols at its first start, with the invite that `init` printed.
 test/README.md has a table of the functions for setting up, waiting and checking.
 """
+import atexit
 import fcntl
 import itertools
 import json
@@ -33,9 +34,27 @@ POLL_S = 0.05
 # What a probe raises if a file is still empty, a list lacks its row, or a field has no value yet.
 EARLY_STATE_ERRORS = LookupError, StopIteration, ValueError, TypeError, AttributeError
 last_results: deque[subprocess.CompletedProcess] = deque(maxlen=2)
+offered_checks: list[str] = []
+
+
+def refuse_unknown_checks() -> None:
+    """Otherwise a lab that is given a misspelt name would run nothing, and pass."""
+    if unknown := [name for name in sys.argv[2:] if name not in offered_checks]:
+        sys.stdout.flush()
+        print(f"no such check: {' '.join(unknown)}; there are: {' '.join(offered_checks)}", file=sys.stderr, flush=True)
+        os._exit(1)
+
+
+def is_selected(name: str) -> bool:
+    """Whether the lab's arguments name this check, or none. The lab fails at its end if one has named no check."""
+    if not offered_checks:
+        atexit.register(refuse_unknown_checks)
+    offered_checks.append(name)
+    return name in sys.argv[2:] or not sys.argv[2:]
 
 
 def skip(reason):
+    atexit.unregister(refuse_unknown_checks)
     print(reason)
     sys.exit(SKIPPED)
 
@@ -48,6 +67,7 @@ def fail_from_thread(arguments):
 
 def report_failure(*exception: Any) -> None:
     """A plain assertion does not show the output that it has checked."""
+    atexit.unregister(refuse_unknown_checks)
     sys.__excepthook__(*exception)
     for result in list(last_results):
         print(f"earlier: {' '.join(result.args)[-120:]!r} exited with {result.returncode}: "

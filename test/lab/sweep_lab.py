@@ -2,7 +2,6 @@
 import csv
 import json
 import os
-import sys
 from collections.abc import Callable
 from pathlib import Path
 
@@ -50,7 +49,7 @@ def take_starts() -> list[str]:
 def run_checks(lab: cluster.Lab, *checks: Callable[[], None]) -> None:
     """Each in a directory of its own. The lab's arguments select some."""
     for check in checks:
-        if sys.argv[2:] and check.__name__ not in sys.argv[2:]:
+        if not cluster.is_selected(check.__name__):
             continue
         directory = lab.base / check.__name__
         directory.mkdir()
