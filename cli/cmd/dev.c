@@ -31,6 +31,7 @@
 #include "core/base/limits.h"
 #include "core/base/must.h"
 #include "core/base/text.h"
+#include "core/os/process.h"
 #include "core/proto/rpc.h"
 #include "sched/shared/proto/messages/keeper_start.h"
 #include "sched/worker/os/procfs.h"
@@ -292,24 +293,18 @@ static void build_argv(const struct dev_cluster *d, const struct dev_node *node,
 	argv[count] = NULL;
 }
 
-/* Runs in the child. A separate process group keeps Ctrl-C away from the node, so that the parent
- * controls the shutdown. */
-static void exec_node(char *argv[ARGS_MAX], int log, pid_t parent)
+/* Runs in the child. */
+static void exec_node(char *argv[ARGS_MAX], int log)
 {
-	sigset_t none;
 	int null_fd = open("/dev/null", O_RDWR);
 
-	sigemptyset(&none);
-	setpgid(0, 0);
-	prctl(PR_SET_PDEATHSIG, SIGTERM);
-	if (getppid() != parent || null_fd < 0 || dup2(null_fd, STDIN_FILENO) < 0 ||
-	    dup2(log, STDOUT_FILENO) < 0 || dup2(log, STDERR_FILENO) < 0)
+	if (null_fd < 0 || dup2(null_fd, STDIN_FILENO) < 0 || dup2(log, STDOUT_FILENO) < 0 ||
+	    dup2(log, STDERR_FILENO) < 0)
 		_exit(127);
 	/* These refer to a single node. */
 	unsetenv("NOTIFY_SOCKET");
 	unsetenv("WITAN_SOCKET");
 	unsetenv("WITAN_CONFIG");
-	sigprocmask(SIG_SETMASK, &none, NULL);
 	execv(argv[0], argv);
 	_exit(127);
 }
@@ -317,15 +312,16 @@ static void exec_node(char *argv[ARGS_MAX], int log, pid_t parent)
 static int node_start(struct dev_cluster *d, struct dev_node *node)
 {
 	char *argv[ARGS_MAX];
-	pid_t parent = getpid();
 	int pipe_fds[2];
 
 	build_argv(d, node, argv);
 	if (pipe2(pipe_fds, O_CLOEXEC) != 0)
 		return fail(EXIT_ERROR, "cannot create a pipe: %s", strerror(errno));
-	node->pid = fork();
+	/* Its own group keeps Ctrl-C away from the node, so that the parent controls the shutdown. */
+	node->pid = process_fork((struct fork_options){
+		.death_signal = SIGTERM, .group = PROCESS_OWN_GROUP, .unblocks_signals = true});
 	if (node->pid == 0)
-		exec_node(argv, pipe_fds[1], parent);
+		exec_node(argv, pipe_fds[1]);
 	close(pipe_fds[1]);
 	node->stderr_fd = pipe_fds[0];
 	for (char **arg = argv; *arg; arg++)

@@ -7,7 +7,6 @@
 #include <fcntl.h>
 #include <signal.h>
 #include <string.h>
-#include <sys/prctl.h>
 #include <unistd.h>
 
 #include "cli/base/fail.h"
@@ -202,8 +201,7 @@ static void serve_job(struct client *c, struct id job, struct session_address *a
 pid_t input_sender_start(const struct client *c, const struct config *config, struct id job,
 			 const struct session_address *address)
 {
-	const pid_t parent = getpid();
-	const pid_t pid = fork();
+	const pid_t pid = process_fork((struct fork_options){.death_signal = SIGKILL});
 
 	if (pid < 0) {
 		fail(EXIT_ERROR, "cannot start a process to pass on standard input: %s",
@@ -212,8 +210,6 @@ pid_t input_sender_start(const struct client *c, const struct config *config, st
 	}
 	if (pid > 0)
 		return pid;
-	if (prctl(PR_SET_PDEATHSIG, SIGKILL) != 0 || getppid() != parent)
-		_exit(EXIT_ERROR);
 	run_sender(c, config, job, *address);
 }
 

@@ -17,6 +17,7 @@
 #include "cli/base/fail.h"
 #include "cli/setup/install.h"
 #include "core/os/fd.h"
+#include "core/os/process.h"
 #include "core/proto/rpc.h"
 
 #define POLL_US       10000
@@ -102,7 +103,9 @@ bool background_agent_fork(const struct config *c, const char *root, struct unfi
 	snprintf(cause, sizeof(cause), "see %s", log_path);
 	fflush(NULL);
 	const int lock_fd = open_lock(root); /* it stays open in the child */
-	const pid_t child = lock_fd >= 0 && flock(lock_fd, LOCK_EX) == 0 ? fork() : -1;
+	const pid_t child = lock_fd >= 0 && flock(lock_fd, LOCK_EX) == 0
+				    ? process_fork((struct fork_options){0})
+				    : -1;
 
 	if (child == 0) {
 		detach(log_path);

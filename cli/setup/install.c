@@ -22,6 +22,7 @@
 #include "core/base/limits.h"
 #include "core/base/text_file.h"
 #include "core/base/text_value.h"
+#include "core/os/process.h"
 #include "core/proto/node_info.h"
 #include "core/proto/rpc.h"
 #include "net/os/interfaces.h"
@@ -341,7 +342,7 @@ int install_configure(const struct install *install, const struct config *c, con
 
 int install_systemctl(const char *verb, const char *unit, bool show_errors)
 {
-	pid_t pid = fork();
+	const pid_t pid = process_fork((struct fork_options){0});
 	int status = 0;
 
 	if (pid == 0) {

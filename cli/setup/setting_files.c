@@ -16,6 +16,7 @@
 
 #include "cli/base/fail.h"
 #include "core/base/text.h"
+#include "core/os/process.h"
 
 #define LOG_FILE_PREFIX "file:"
 /* With one of these in a command's first word, only the shell knows which program it is. */
@@ -91,7 +92,7 @@ static bool become_node_user(const struct install *install)
 static int check_in_child(const struct install *install, const char *path, enum file_use use,
 			  bool as_node_user)
 {
-	const pid_t pid = fork();
+	const pid_t pid = process_fork((struct fork_options){0});
 	int status = 0;
 
 	if (pid == 0) {

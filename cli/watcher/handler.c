@@ -62,26 +62,6 @@ FILE *handler_open_input(void)
 	return input;
 }
 
-/* The child is not reaped, so that the id of its group cannot be reused yet. */
-static bool has_exited(pid_t pid)
-{
-	siginfo_t info = {0};
-
-	return waitid(P_PID, (id_t)pid, &info, WEXITED | WNOHANG | WNOWAIT) != 0 ||
-	       info.si_pid != 0;
-}
-
-static void terminate_group(pid_t pid)
-{
-	const int64_t deadline_ms = monotonic_ms() + KILL_DELAY_MS;
-
-	kill(-pid, SIGTERM);
-	while (!has_exited(pid) && monotonic_ms() < deadline_ms)
-		wakeup_wait(-1, deadline_ms);
-	kill(-pid, SIGKILL);
-	process_kill(pid); /* it may have left the group */
-}
-
 static void read_output(struct buffer *output, int fd)
 {
 	char chunk[PIPE_BUF];
@@ -97,9 +77,9 @@ static void await_exit(struct handler *handler, pid_t pid, int output_fd)
 	const int64_t deadline_ms =
 		handler->timeout_ms ? monotonic_ms() + handler->timeout_ms : NO_DEADLINE;
 
-	while (!has_exited(pid)) {
+	while (!process_exits_within(pid, 0)) {
 		if (wakeup_stop_requested || monotonic_ms() >= deadline_ms) {
-			terminate_group(pid);
+			(void)process_terminate_group(pid, KILL_DELAY_MS);
 			handler->code = EXIT_TIMEOUT;
 			snprintf(handler->error, sizeof(handler->error), "timed out after %s",
 				 text_duration((uint64_t)handler->timeout_ms * 1000).s);
@@ -111,8 +91,7 @@ static void await_exit(struct handler *handler, pid_t pid, int output_fd)
 	const int status = process_wait(pid);
 
 	read_output(handler->output, output_fd);
-	handler->code =
-		(uint8_t)(WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status));
+	handler->code = (uint8_t)process_exit_code(status);
 	if (WIFSIGNALED(status))
 		snprintf(handler->error, sizeof(handler->error), "was killed by signal %d",
 			 WTERMSIG(status));

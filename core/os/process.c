@@ -1,8 +1,9 @@
-/* Child processes, by posix_spawn. */
+/* Child processes, by posix_spawn() and fork(). */
 #include "core/os/process.h"
 
 #include <errno.h>
 #include <libgen.h>
+#include <poll.h>
 #include <signal.h>
 #include <spawn.h>
 #include <stdio.h>
@@ -14,8 +15,12 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "core/base/minmax.h"
 #include "core/base/must.h"
+#include "core/os/clock.h"
 #include "core/os/linux_compat.h"
+
+#define EXIT_POLL_MAX_MS 50u
 
 void helper_find(const char *name, char path[PATH_MAX])
 {
@@ -75,6 +80,57 @@ int process_spawn_connected(struct process_options options, pid_t *pid)
 	return -errnum;
 }
 
+static void unblock_signals(void)
+{
+	sigset_t none;
+
+	sigemptyset(&none);
+	sigprocmask(SIG_SETMASK, &none, NULL);
+}
+
+pid_t process_fork(struct fork_options options)
+{
+	const pid_t parent = getpid();
+	const pid_t pid = fork();
+
+	/* Both set the group, because either may be the first to rely on it. */
+	if (pid >= 0 && options.group == PROCESS_OWN_GROUP)
+		(void)setpgid(pid, pid);
+	if (pid != 0)
+		return pid;
+	if (options.group == PROCESS_OWN_SESSION)
+		(void)setsid(); /* it fails only in the leader of a group */
+	if (options.death_signal != 0 &&
+	    (prctl(PR_SET_PDEATHSIG, options.death_signal) != 0 || getppid() != parent))
+		_exit(127);
+	if (options.unblocks_signals)
+		unblock_signals();
+	return 0;
+}
+
+static bool has_exited(pid_t pid)
+{
+	siginfo_t info = {0};
+
+	return waitid(P_PID, (id_t)pid, &info, WEXITED | WNOHANG | WNOWAIT) != 0 ||
+	       info.si_pid != 0;
+}
+
+bool process_exits_within(pid_t pid, uint32_t timeout_ms)
+{
+	const uint64_t start_us = clock_now_us();
+
+	must(pid > 0);
+	while (!has_exited(pid)) {
+		const uint64_t waited_ms = (clock_now_us() - start_us) / 1000;
+
+		if (waited_ms >= timeout_ms)
+			return false;
+		(void)poll(NULL, 0, (int)min_u64(1 + waited_ms / 8, EXIT_POLL_MAX_MS));
+	}
+	return true;
+}
+
 int process_wait(pid_t pid)
 {
 	int status = 0;
@@ -92,12 +148,23 @@ int process_kill(pid_t pid)
 	return process_wait(pid);
 }
 
+int process_terminate_group(pid_t pid, uint32_t grace_ms)
+{
+	must(pid > 0);
+	kill(-pid, SIGTERM);
+	(void)process_exits_within(pid, grace_ms);
+	kill(-pid, SIGKILL);
+	return process_kill(pid); /* it may have left the group */
+}
+
+int process_exit_code(int status)
+{
+	return WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status);
+}
+
 void process_become_helper(const char *name)
 {
-	sigset_t none;
-
 	(void)syscall(SYS_close_range, STDERR_FILENO + 1u, ~0u, 0u);
-	sigemptyset(&none);
-	sigprocmask(SIG_SETMASK, &none, NULL);
+	unblock_signals();
 	prctl(PR_SET_NAME, name);
 }

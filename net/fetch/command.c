@@ -20,6 +20,7 @@
 #include "core/base/must.h"
 #include "core/os/clock.h"
 #include "core/os/fd.h"
+#include "core/os/process.h"
 #include "net/fetch/launcher_call.h"
 #include "sched/worker/os/job_user.h"
 #include "sched/worker/os/procfs.h"
@@ -122,19 +123,13 @@ static void switch_user(const char *name)
 	prctl(PR_SET_PDEATHSIG, SIGKILL); /* changing user has cleared it */
 }
 
-/* Runs in the child. Resets the signal handling and memory limit that apply only to witan-fetch,
- * and arranges to be killed if witan-fetch exits. */
+/* Runs in the child. Resets the signal handling and memory limit that apply only to witan-fetch. */
 [[noreturn]] static void exec_child(char *const argv[], char *const envp[], int input,
 				    const int pipes[COMMAND_FDS], const struct fetch_task *task)
 {
 	const struct fetch_command *command = task->command;
 	struct rlimit memory;
 
-	if (command->is_check)
-		setsid();
-	else
-		setpgid(0, 0);
-	prctl(PR_SET_PDEATHSIG, SIGKILL);
 	for (int signo = 1; signo < NSIG; signo++)
 		signal(signo, SIG_DFL);
 	getrlimit(RLIMIT_AS, &memory);
@@ -245,17 +240,20 @@ void fetch_command_start(struct fetch_task *task)
 	command->is_hook = strcmp(task->request.method, "HOOK") == 0;
 	command->is_check = command->is_hook || strcmp(task->request.method, "CHECK") == 0;
 	command->lock = -1;
+	const struct fork_options options = {.death_signal = SIGKILL,
+					     .group = command->is_check ? PROCESS_OWN_SESSION
+									: PROCESS_OWN_GROUP};
+
 	if (!command->is_check && split_args(text, argv) == 0)
 		fetch_task_fail(task, ERR_USAGE, "the command is empty");
 	else if (command->is_check && !take_lock(command, task->request.file))
 		fetch_task_fail(task, ERR_TIMEOUT,
 				"a run that timed out has still not ended; a mount may hang");
-	else if (input < 0 || !open_pipes(command, child_fds) || (command->pid = fork()) < 0)
+	else if (input < 0 || !open_pipes(command, child_fds) ||
+		 (command->pid = process_fork(options)) < 0)
 		fetch_task_fail(task, ERR_FULL, "cannot start the command: %s", strerror(errno));
 	else if (command->pid == 0)
 		exec_child(argv, envp, input, child_fds, task);
-	else if (!command->is_check)
-		(void)setpgid(command->pid, command->pid); /* the child does too, to avoid a race */
 	else if (command->lock >= 0)
 		(void)!pwrite(command->lock, &command->pid, sizeof(command->pid), 0);
 	close_fds(child_fds);
@@ -269,10 +267,9 @@ void fetch_command_start(struct fetch_task *task)
 static void kill_and_reap(pid_t pid)
 {
 	kill(-pid, SIGKILL);
-	for (uint32_t i = 0; i < KILL_WAIT_MS; i++) {
-		if (waitpid(pid, NULL, WNOHANG) != 0)
-			return;
-		(void)poll(NULL, 0, 1);
+	if (process_exits_within(pid, KILL_WAIT_MS)) {
+		(void)process_wait(pid);
+		return;
 	}
 	for (uint32_t i = 0; i < UNREAPED_MAX; i++)
 		if (unreaped[i] == 0) {
@@ -444,25 +441,16 @@ static void handle_exit(struct fetch_task *task, int status)
 			last_line.len > 0 ? ": " : "", BYTES_ARG(last_line));
 }
 
-/* Check for exit without reaping the child. */
-static bool has_exited(pid_t pid)
-{
-	siginfo_t info = {0};
-
-	return waitid(P_PID, (id_t)pid, &info, WEXITED | WNOHANG | WNOWAIT) == 0 &&
-	       info.si_pid == pid;
-}
-
 void fetch_command_turn(struct fetch_task *task)
 {
 	struct fetch_command *command = task->command;
-	int status;
+	int status = W_EXITCODE(127, 0); /* if it cannot be reaped, it has not succeeded */
 
 	drain(task, PIPE_STDOUT);
 	drain(task, PIPE_STDERR);
 	const bool may_end = command->is_check || command->fds[PIPE_STDOUT] < 0;
 
-	if (!task->done && may_end && has_exited(command->pid)) {
+	if (!task->done && may_end && process_exits_within(command->pid, 0)) {
 		/* Kill leftover processes before reaping, while the group id cannot be reused. */
 		kill(-command->pid, SIGKILL);
 		waitpid(command->pid, &status, 0);

@@ -7,12 +7,12 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/ioctl.h>
-#include <sys/prctl.h>
 #include <sys/wait.h>
 #include <termios.h>
 #include <unistd.h>
 
 #include "core/os/fd.h"
+#include "core/os/process.h"
 #include "core/proto/rpc.h"
 #include "net/session/job_signal.h"
 #include "net/session/slurm_context.h"
@@ -46,21 +46,16 @@ static void set_guarded_group(const struct session_command *command, pid_t group
 		(void)fcntl(command->guard_fds[i], F_SETOWN, -group);
 }
 
-[[noreturn]] static void exec_command(const struct session_command *command, const int fds[3],
-				      pid_t parent)
+[[noreturn]] static void exec_command(const struct session_command *command, const int fds[3])
 {
 	char **argv = command->argv;
 	struct interpreter_fault fault;
-	sigset_t none;
 
-	if (prctl(PR_SET_PDEATHSIG, SIGKILL) != 0 || getppid() != parent || setsid() < 0 ||
-	    dup2(fds[0], 0) < 0 || dup2(fds[1], 1) < 0 || dup2(fds[2], 2) < 0 ||
+	if (dup2(fds[0], 0) < 0 || dup2(fds[1], 1) < 0 || dup2(fds[2], 2) < 0 ||
 	    (command->has_terminal && ioctl(0, TIOCSCTTY, 0) != 0))
 		_exit(EXIT_RUN_FAILED);
 	set_guarded_group(command, getpid());
 	signal(SIGPIPE, SIG_DFL);
-	sigemptyset(&none);
-	sigprocmask(SIG_SETMASK, &none, NULL);
 	if (command->signalled_leader)
 		_exit(job_signal_send(command->signalled_leader, argv));
 	loader_variables_restore(argv[0]);
@@ -122,7 +117,6 @@ static bool open_pipes(struct channels *channels, int fds[3])
 
 static void start(struct session_command *command, const struct record *record)
 {
-	const pid_t parent = getpid();
 	int fds[3] = {-1, -1, -1};
 
 	command->started = true;
@@ -130,10 +124,12 @@ static void start(struct session_command *command, const struct record *record)
 	const bool opened = open_guard(command->guard_fds) &&
 			    (command->has_terminal ? open_terminal(command->channels, record, fds)
 						   : open_pipes(command->channels, fds));
-	const pid_t pid = opened ? fork() : -1;
+	const struct fork_options options = {
+		.death_signal = SIGKILL, .group = PROCESS_OWN_SESSION, .unblocks_signals = true};
+	const pid_t pid = opened ? process_fork(options) : -1;
 
 	if (pid == 0)
-		exec_command(command, fds, parent);
+		exec_command(command, fds);
 	if (pid > 0) {
 		command->pid = pid;
 	} else {
@@ -159,11 +155,6 @@ void session_command_handle(struct session_command *command, const struct record
 		kill(command->pid, (int)record->value);
 }
 
-static int exit_code_of(int status)
-{
-	return WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status);
-}
-
 void session_command_reap(struct session_command *command)
 {
 	struct channel *channel = channels_find(command->channels, CHANNEL_STDIO);
@@ -172,7 +163,7 @@ void session_command_reap(struct session_command *command)
 	if (command->pid == 0 || waitpid(command->pid, &status, WNOHANG) != command->pid)
 		return;
 	command->pid = 0;
-	command->exit_code = exit_code_of(status);
+	command->exit_code = process_exit_code(status);
 	if (command->has_terminal && channel != NULL)
 		channel_drain(channel);
 }

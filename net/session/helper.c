@@ -13,6 +13,7 @@
 #include "core/os/clock.h"
 #include "core/os/fd.h"
 #include "core/os/linux_compat.h"
+#include "core/os/process.h"
 #include "core/proto/rpc.h"
 #include "net/session/agent_server.h"
 #include "net/session/command.h"
@@ -124,7 +125,7 @@ static void wait_until_reaped(pid_t parent)
 static bool join_job(struct helper *h, pid_t leader)
 {
 	const pid_t parent = getpid();
-	const pid_t pid = fork();
+	const pid_t pid = process_fork((struct fork_options){0});
 
 	if (pid < 0)
 		return false;

@@ -14,6 +14,7 @@ from os.path import dirname
 from pathlib import Path
 
 Graph = dict[str, set[str]]
+FORKING_SYMBOLS = {'fork', '_Fork', 'vfork', 'clone', 'forkpty', 'daemon', 'posix_spawn', 'posix_spawnp'}
 
 
 def reachable(graph: Graph, start: str) -> set[str]:
@@ -33,6 +34,7 @@ class Rules:
         self.pure: list[str] = []
         self.cycles: list[set[str]] = []
         self.trees: list[str] = []
+        self.forking: list[str] = []
         for line in Path(path).read_text().splitlines():
             name, _, rest = line.partition('#')[0].partition(':')
             if name == 'pure':
@@ -41,6 +43,8 @@ class Rules:
                 self.cycles.append({f'{name.split()[1]}/{module}.c' for module in rest.split()})
             elif name == 'tree':
                 self.trees += rest.split()
+            elif name == 'fork':
+                self.forking += rest.split()
             elif name:
                 self.includes[name.rstrip('*')] = set(rest.split())
                 if name.endswith('*'):
@@ -109,6 +113,13 @@ def check_calls(rules: Rules, defined: dict[str, str], used: Graph) -> Iterator[
                 yield f'{file}: may not use {symbol} of {defined[symbol]}'
 
 
+def check_forks(rules: Rules, used: Graph) -> Iterator[str]:
+    for file, symbols in used.items():
+        calls_kernel = re.search(r'\b(syscall|clone)\([^;]*\bSYS_(v?fork|clone3?)\b', Path(file).read_text())
+        if (symbols & FORKING_SYMBOLS or calls_kernel) and file not in rules.forking:
+            yield f'{file}: may not create a process itself; use core/os/process.h'
+
+
 def check_cycles(rules: Rules, defined: dict[str, str], used: Graph) -> Iterator[str]:
     calls = {file: {defined[symbol] for symbol in symbols if symbol in defined} for file, symbols in used.items()}
     reach = {file: reachable(calls, file) for file in calls}
@@ -126,6 +137,7 @@ def main(rules_path: str, object_dir: str, *files: str) -> int:
     defined, used = read_symbols(object_dir, [file for file in files if file.endswith('.c')])
     errors = [error for file in files for error in check_includes(rules, file)]
     errors += check_calls(rules, defined, used)
+    errors += check_forks(rules, used)
     errors += check_cycles(rules, defined, used)
     for error in errors:
         print(error, file=sys.stderr)

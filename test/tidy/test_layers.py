@@ -45,6 +45,12 @@ class Layers(unittest.TestCase):
         self.assertIn("close is not listed", check({"low/a.c": source}))
         self.assertIn("may not include os/a.h", check({"high/a.h": '#include "os/a.h"'}))
 
+    def test_only_listed_files_create_processes(self):
+        for call in "fork()", "syscall(SYS_clone, 0)":
+            files = {"os/a.c": f"#include <sys/syscall.h>\n#include <unistd.h>\nvoid a(void) {{ {call}; }}"}
+            self.assertIn("may not create a process", check(files))
+            self.assertEqual("", check(files, RULES + "fork: os/a.c"))
+
     def test_new_folder_needs_a_rule(self):
         self.assertIn("no rule", check({"other/a.h": ""}))
 

@@ -126,7 +126,6 @@ static void detach(int kept_fd)
 {
 	const int null_fd = open("/dev/null", O_RDWR);
 
-	(void)setsid();
 	for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; fd++)
 		if (dup2(null_fd, fd) < 0)
 			close(fd);
@@ -201,7 +200,7 @@ static void start_child(const struct client *c, const struct open_holds_task *ta
 
 	sigfillset(&all);
 	sigprocmask(SIG_BLOCK, &all, &saved);
-	child_pid = fork();
+	child_pid = process_fork((struct fork_options){.group = PROCESS_OWN_SESSION});
 	if (child_pid == 0)
 		run_child(c, &all, task);
 	sigprocmask(SIG_SETMASK, &saved, NULL);

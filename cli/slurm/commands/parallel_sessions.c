@@ -4,7 +4,6 @@
 #include <signal.h>
 #include <string.h>
 #include <sys/param.h>
-#include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -30,14 +29,11 @@ static int run_share(const struct sessions *s, uint32_t share)
 	return code;
 }
 
-[[noreturn]] static void run_child(const struct sessions *s, uint32_t share, pid_t parent)
+[[noreturn]] static void run_child(const struct sessions *s, uint32_t share)
 {
 	struct client *c = slurm_client();
 	const struct client twin = client_unconnected_twin(c);
 
-	(void)prctl(PR_SET_PDEATHSIG, SIGKILL);
-	if (getppid() != parent)
-		_exit(1);
 	c->https_pid = 0; /* it is the parent's */
 	client_close(c);
 	*c = twin;
@@ -66,7 +62,6 @@ static int await_child(pid_t child)
 int slurm_run_sessions(uint32_t count, slurm_session_task *task, void *context)
 {
 	const struct sessions s = {count, MIN(count, CLIENT_WINDOW), task, context};
-	const pid_t parent = getpid();
 	pid_t children[CLIENT_WINDOW] = {0};
 	int outcomes[CLIENT_WINDOW] = {0};
 
@@ -74,9 +69,9 @@ int slurm_run_sessions(uint32_t count, slurm_session_task *task, void *context)
 		return 0;
 	(void)signal(SIGCHLD, SIG_DFL); /* if it is ignored, a failure looks like a success */
 	for (uint32_t share = 1; share < s.share_count; share++) {
-		children[share] = fork();
+		children[share] = process_fork((struct fork_options){.death_signal = SIGKILL});
 		if (children[share] == 0)
-			run_child(&s, share, parent);
+			run_child(&s, share);
 	}
 	int code = run_share(&s, 0);
 

@@ -14,6 +14,7 @@
 #include "cli/slurm/mpi/pmix_host.h"
 #include "cli/slurm/runtime/process.h"
 #include "core/os/fd.h"
+#include "core/os/process.h"
 
 static bool is_interactive_shell(const struct slurm_step *step)
 {
@@ -82,7 +83,7 @@ pid_t task_mpi_fork(struct task_mpi *mpi, uint32_t index)
 	const uint32_t rank = slurm_step_rank(mpi->step, index);
 
 	if (mpi->runs_alone && rank > 0)
-		return fork();
+		return process_fork((struct fork_options){0});
 	char **variables = mpi->has_pmix ? pmix_host_add_task(rank) : NULL;
 	int ends[2] = {-1, -1};
 
@@ -94,7 +95,7 @@ pid_t task_mpi_fork(struct task_mpi *mpi, uint32_t index)
 		return -1;
 	mpi->fds[index].fd = ends[0];
 	buffer_init(&mpi->requests[index], 2 * (size_t)PMI_LINE_MAX);
-	const pid_t pid = fork();
+	const pid_t pid = process_fork((struct fork_options){0});
 
 	if (pid != 0) {
 		fd_close(ends[1]);

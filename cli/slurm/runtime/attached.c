@@ -13,6 +13,7 @@
 #include "cli/base/retry.h"
 #include "cli/slurm/commands.h"
 #include "cli/slurm/runtime/process.h"
+#include "core/os/process.h"
 #include "net/session/slurm_context.h"
 
 #define FIFO_SUFFIX   ".end"
@@ -86,14 +87,14 @@ int slurm_enter_run(const struct words *command)
 	}
 	slurm_context_enter("");
 	block_signals_except(SIGHUP); /* the command gets them too, as one of the process group */
-	const pid_t pid = fork();
+	const pid_t pid = process_fork((struct fork_options){0});
 
 	if (pid == 0)
 		slurm_exec(command, &payload.rlimits);
 	if (pid < 0 || !wait_for_command(pid, &status))
 		ending.code = slurm_fail("cannot start the command: %s", strerror(errno));
 	else
-		ending.code = WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
+		ending.code = process_exit_code(status);
 	(void)!write(fd, &ending, sizeof(ending));
 	close(fd);
 	return ending.code;

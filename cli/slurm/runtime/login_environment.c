@@ -6,6 +6,7 @@
 
 #include "cli/base/files.h"
 #include "cli/slurm/runtime/process.h"
+#include "core/os/process.h"
 
 /* A file keeps the variables apart from what the profile prints, and a daemon that the profile starts
  * cannot delay its end. */
@@ -37,7 +38,7 @@
 
 static bool run_login_shell(void)
 {
-	const pid_t pid = fork();
+	const pid_t pid = process_fork((struct fork_options){0});
 	int status;
 
 	if (pid == 0)

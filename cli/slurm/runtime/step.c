@@ -26,6 +26,7 @@
 #include "cli/slurm/runtime/rlimits.h"
 #include "core/base/bytes_ops.h"
 #include "core/os/fd.h"
+#include "core/os/process.h"
 
 #define LINE_SIZE_MAX 65536u /* a longer line is written in pieces */
 #define LABEL_SIZE    16u
@@ -288,7 +289,7 @@ static void finish_stream(struct step *s, uint32_t index)
 static void handle_exit(struct step *s, struct step_node *node, uint32_t task, int status)
 {
 	const char *kill_others = slurm_option(s->options, "kill-on-bad-exit");
-	const int code = WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
+	const int code = process_exit_code(status);
 
 	node->ended_count++;
 	if (task == 0) {

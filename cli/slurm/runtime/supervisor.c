@@ -34,6 +34,7 @@
 #include "core/os/clock.h"
 #include "core/os/deadline_notice.h"
 #include "core/os/fd.h"
+#include "core/os/process.h"
 #include "sched/shared/job/arrays/array.h"
 #include "sched/shared/proto/exec/exec_options.h"
 #include "sched/shared/proto/exec/job_token.h"
@@ -417,7 +418,7 @@ static int start_script(struct supervisor *s)
 	words_add(&command, is_batch ? path : "/proc/self/exe");
 	for (uint32_t i = is_batch; i < arguments->count; i++)
 		words_add(&command, arguments->items[i]);
-	s->script = fork();
+	s->script = process_fork((struct fork_options){0});
 	if (s->script == 0) {
 		slurm_memory_prefer_as_victim(s->shape.node_memory);
 		slurm_set_number("SLURM_TASK_PID", (uint64_t)getpid());
@@ -455,7 +456,9 @@ static void accept_steps(struct supervisor *s, const struct pollfd *listener_fds
 
 	slurm_listener_handle(&s->listener, listener_fds, s->allocation.key);
 	while (slurm_listener_take(&s->listener, &srun)) {
-		const pid_t pid = s->step_count < STEPS_AT_ONCE_MAX ? fork() : -1;
+		const pid_t pid = s->step_count < STEPS_AT_ONCE_MAX
+					  ? process_fork((struct fork_options){0})
+					  : -1;
 
 		if (pid == 0) {
 			slurm_listener_close(&s->listener);

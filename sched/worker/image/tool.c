@@ -11,7 +11,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
-#include <sys/prctl.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -20,6 +19,7 @@
 #include "core/os/disk_capacity.h"
 #include "core/os/fd.h"
 #include "core/os/linux_compat.h"
+#include "core/os/process.h"
 #include "sched/shared/proto/exec/job_image.h"
 #include "sched/worker/image/files.h"
 #include "sched/worker/image/id_filter.h"
@@ -71,15 +71,13 @@ static void exec_listed(char *paths, char *const *argv)
 	errno = errnum;
 }
 
-[[noreturn]] static void exec_tool(const struct tool_call *call, int out_fd, int err_fd,
-				   pid_t parent)
+[[noreturn]] static void exec_tool(const struct tool_call *call, int out_fd, int err_fd)
 {
 	char *paths = getenv(IMAGE_TOOLS_VARIABLE), path_entry[sizeof("PATH=" SYSTEM_PROGRAM_PATH)];
 	const char *directories = paths ? strsep(&paths, ";") : SYSTEM_PROGRAM_PATH;
 	/* Few threads, because the job's limits apply. */
 	const char *env[10] = {path_entry, "HOME=/nonexistent", "GOMAXPROCS=2"};
 	size_t count = 3;
-	sigset_t none;
 
 	/* An empty PATH would name the current directory. */
 	snprintf(path_entry, sizeof(path_entry), "PATH=%s",
@@ -88,11 +86,9 @@ static void exec_listed(char *paths, char *const *argv)
 		if (is_proxy_variable(*entry))
 			env[count++] = *entry;
 	environ = (char **)env;
-	sigemptyset(&none);
 	/* skopeo tries to give the files of an OCI archive their owners. */
 	if (dup2(out_fd, STDOUT_FILENO) >= 0 && dup2(err_fd, STDERR_FILENO) >= 0 &&
-	    prctl(PR_SET_PDEATHSIG, SIGKILL) == 0 && getppid() == parent &&
-	    sigprocmask(SIG_SETMASK, &none, NULL) == 0 && fchdir(call->directory) == 0 &&
+	    fchdir(call->directory) == 0 &&
 	    id_filter_ignore_chown(call->keeps_owners ? id_range_count() : 1, false))
 		exec_listed(paths, (char *const *)call->argv);
 	fprintf(stderr, "cannot start it: %s%s\n", strerror(errno),
@@ -259,11 +255,12 @@ static bool explain_failure(const struct tool_call *call, int status, int err_fd
 static bool run_with_files(const struct tool_call *call, int out_fd, int err_fd,
 			   struct pull_error *error)
 {
-	const pid_t parent = getpid(), pid = fork();
+	const pid_t pid = process_fork(
+		(struct fork_options){.death_signal = SIGKILL, .unblocks_signals = true});
 	int status = 0;
 
 	if (pid == 0)
-		exec_tool(call, out_fd, err_fd, parent);
+		exec_tool(call, out_fd, err_fd);
 	if (pid < 0)
 		return pull_fail_errno(error, "start a process");
 	const int pid_fd = (int)syscall(SYS_pidfd_open, pid, 0);

@@ -5,7 +5,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
-#include <spawn.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -81,7 +80,8 @@ static bool creates_containers(const char *helper)
 	pid_t pid;
 
 	helper_find(helper, path);
-	return posix_spawn(&pid, path, NULL, NULL, (char *[]){path, mode, NULL}, environ) == 0 &&
+	return process_spawn(&(struct process_options){.argv = (char *[]){path, mode, NULL}},
+			     &pid) == 0 &&
 	       waitpid(pid, &status, 0) == pid && status == 0;
 }
 

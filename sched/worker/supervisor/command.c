@@ -18,6 +18,7 @@
 #include "core/os/clock.h"
 #include "core/os/deadline_notice.h"
 #include "core/os/fd.h"
+#include "core/os/process.h"
 #include "core/proto/rpc.h"
 #include "sched/shared/proto/exec/slurm_job.h"
 #include "sched/shared/proto/results/save_failure.h"
@@ -82,15 +83,13 @@ void command_exec(const struct job_plan *plan, struct attempt_image *image)
 }
 
 /* Returns when the parent has shut down its end of the socket pair `start`. */
-static void set_up_child(pid_t parent, const int start[2], int stdin_fd)
+static void set_up_child(const int start[2], int stdin_fd)
 {
 	sigset_t none;
 	char byte;
 
 	close(start[1]);
 	(void)!read(start[0], &byte, 1);
-	if (prctl(PR_SET_PDEATHSIG, SIGKILL) != 0 || getppid() != parent)
-		_exit(EXIT_RUN_FAILED);
 	if (stdin_fd >= 0 && dup2(stdin_fd, STDIN_FILENO) < 0)
 		_exit(EXIT_RUN_FAILED);
 	sigemptyset(&none);
@@ -102,7 +101,6 @@ static void set_up_child(pid_t parent, const int start[2], int stdin_fd)
 /* Sets errno on failure. */
 static bool start_child(struct command *c, struct attempt_image *image, stdin_reader *read_stdin)
 {
-	const pid_t parent = getpid();
 	int start[2];
 	sigset_t signals;
 
@@ -115,11 +113,11 @@ static bool start_child(struct command *c, struct attempt_image *image, stdin_re
 		return false;
 	if (!input_feed_open(&c->input, c->plan, read_stdin))
 		return false;
-	c->pid = fork();
+	c->pid = process_fork((struct fork_options){.death_signal = SIGKILL});
 	if (c->pid < 0)
 		return false;
 	if (c->pid == 0) {
-		set_up_child(parent, start, c->input.read_fd);
+		set_up_child(start, c->input.read_fd);
 		/* As in a job without a supervisor, so that `kill -USR1 -$$` passes the warning on. */
 		if (!plan_has_later_steps(c->plan) && !isatty(STDIN_FILENO))
 			(void)setpgid(0, 0);

@@ -16,6 +16,7 @@
 #include "core/os/clock.h"
 #include "core/os/fd.h"
 #include "core/os/linux_compat.h"
+#include "core/os/process.h"
 #include "core/proto/rpc.h"
 #include "sched/shared/proto/exec/supervision.h"
 #include "sched/worker/os/supervisor_status.h"
@@ -87,8 +88,7 @@ static int await_check(pid_t check_pid)
 	while (sigwaitinfo(&signals, NULL) != SIGTERM)
 		for (pid_t pid; (pid = waitpid(-1, &status, WNOHANG)) > 0;)
 			if (pid == check_pid)
-				return WIFEXITED(status) ? WEXITSTATUS(status)
-							 : 128 + WTERMSIG(status);
+				return process_exit_code(status);
 	return 128 + SIGTERM;
 }
 
@@ -96,8 +96,7 @@ static int await_check(pid_t check_pid)
 {
 	prctl(PR_SET_NAME, "witan-check");
 	prctl(PR_SET_CHILD_SUBREAPER, 1);
-	prctl(PR_SET_PDEATHSIG, SIGTERM);
-	const pid_t pid = fork();
+	const pid_t pid = process_fork((struct fork_options){0});
 
 	if (pid == 0)
 		exec_check(check, output_fd);
@@ -168,7 +167,7 @@ static bool start_run(struct job_check *check)
 	if (pipe2(ends, O_CLOEXEC) != 0)
 		return false;
 	AUTO_FD write_fd = ends[1];
-	const pid_t pid = fork();
+	const pid_t pid = process_fork((struct fork_options){.death_signal = SIGTERM});
 
 	if (pid == 0)
 		become_runner(check, write_fd);

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "core/os/fd.h"
+#include "core/os/process.h"
 #include "core/proto/rpc.h"
 #include "sched/worker/image/overlay.h"
 #include "sched/worker/image/sandbox_root.h"
@@ -68,7 +69,9 @@ void sandbox_init_main(const char *data_dir, char *const *private_paths)
 {
 	if (!overlay_unshare(false, geteuid(), getegid()))
 		_exit(EXIT_ERROR);
-	const pid_t pid = unshare(CLONE_NEWPID | CLONE_NEWIPC) == 0 ? fork() : -1;
+	const pid_t pid = unshare(CLONE_NEWPID | CLONE_NEWIPC) == 0
+				  ? process_fork((struct fork_options){0})
+				  : -1;
 
 	if (pid == 0)
 		run_init(data_dir, private_paths);

@@ -30,6 +30,7 @@
 #include "core/os/clock.h"
 #include "core/os/fd.h"
 #include "core/os/linux_compat.h"
+#include "core/os/process.h"
 #include "sched/shared/proto/messages/keeper_protocol.h"
 #include "sched/shared/proto/messages/keeper_rlimits.h"
 #include "sched/shared/proto/messages/keeper_start.h"
@@ -643,11 +644,10 @@ static void update_pid_file(const char *socket, bool running)
 static bool daemonize(const struct options *options)
 {
 	char path[KEEPER_TEXT_MAX];
-	pid_t pid = fork();
+	pid_t pid = process_fork((struct fork_options){.group = PROCESS_OWN_SESSION});
 
 	if (pid != 0)
 		_exit(pid < 0 ? 1 : 0);
-	setsid();
 	int null_fd = open("/dev/null", O_RDWR);
 	snprintf(path, sizeof(path), "%s.log", options->socket);
 	int log_fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_APPEND | O_NOFOLLOW, 0640);

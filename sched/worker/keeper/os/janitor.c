@@ -220,7 +220,7 @@ static void start_sweep(struct janitor *janitor, uint64_t now_us)
 	if (janitor->sweep_pid != 0)
 		return;
 	helper_find(IMAGE_HELPER, program);
-	const pid_t pid = fork();
+	const pid_t pid = process_fork((struct fork_options){0});
 
 	if (pid == 0) {
 		if (geteuid() != 0 && janitor->namespace_fd >= 0)
@@ -251,7 +251,7 @@ void janitor_run(struct janitor *janitor, uint64_t now_us)
 		inotify_add_watch(janitor->inotify_fd, janitor->spool, IN_MOVED_TO | IN_ONESHOT);
 	if (janitor->pid != 0 || (!janitor->has_trash && !agent_left_trash(janitor)))
 		return;
-	const pid_t pid = fork();
+	const pid_t pid = process_fork((struct fork_options){0});
 	if (pid == 0)
 		remove_trash(janitor);
 	janitor->pid = pid > 0 ? pid : 0;

@@ -181,7 +181,7 @@ static struct job_survey *create_survey(const struct children *c, uint32_t count
 static struct job_survey *fork_survey(const struct children *c, struct job_survey *survey,
 				      survey_task *task)
 {
-	const pid_t pid = fork();
+	const pid_t pid = process_fork((struct fork_options){0});
 
 	if (pid == 0)
 		run_survey(c, survey, task);

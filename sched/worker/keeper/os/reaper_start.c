@@ -32,9 +32,9 @@ bool reaper_start(void)
 {
 	signal(SIGCHLD, SIG_DFL); /* if it is ignored, the keeper's status is discarded */
 	prctl(PR_SET_CHILD_SUBREAPER, 1);
-	const pid_t keeper = fork();
+	const pid_t keeper = process_fork((struct fork_options){.group = PROCESS_OWN_SESSION});
 
 	if (keeper > 0)
 		become_reaper(keeper);
-	return keeper == 0 && setsid() > 0;
+	return keeper == 0;
 }

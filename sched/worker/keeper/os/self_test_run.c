@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "core/os/gpu_detect.h"
+#include "core/os/process.h"
 #include "sched/shared/proto/exec/exec_options.h"
 #include "sched/worker/keeper/keeper.h"
 #include "sched/worker/spawn/image_helper.h"
@@ -52,18 +53,16 @@ static struct path join_path(const char *directory, const char *name)
 static enum outcome await_exit(pid_t pid, struct trial *trial)
 {
 	struct os_error *error = &trial->error;
-	int status = 0;
 
-	for (int ms = 0; waitpid(pid, &status, WNOHANG) == 0; ms += 1 + ms / 8) {
-		if (ms >= EXIT_TIMEOUT_MS) {
-			kill(pid, SIGKILL);
-			errno = ETIMEDOUT;
-			os_error_set(error, "waitpid", "");
-			return TRIAL_INCONCLUSIVE;
-		}
-		poll(NULL, 0, 1 + ms / 8); /* less often on a busy machine */
+	if (!process_exits_within(pid, EXIT_TIMEOUT_MS)) {
+		kill(pid, SIGKILL);
+		errno = ETIMEDOUT;
+		os_error_set(error, "waitpid", "");
+		return TRIAL_INCONCLUSIVE;
 	}
-	trial->exit_code = WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status);
+	const int status = process_wait(pid);
+
+	trial->exit_code = process_exit_code(status);
 	if (status == 0)
 		return TRIAL_WORKED;
 	snprintf(error->text, sizeof(error->text), "the trial process `true` ended with %s %d",

@@ -41,7 +41,7 @@ void exposed_files_describe(const struct launcher_settings *settings, char *out,
 	if (pipe2(fds, O_CLOEXEC) != 0)
 		return;
 	AUTO_FD answer_fd = fds[0];
-	const pid_t pid = fork();
+	const pid_t pid = process_fork((struct fork_options){0});
 
 	if (pid == 0)
 		search(settings, fds[1]);

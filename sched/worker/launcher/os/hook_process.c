@@ -7,7 +7,6 @@
 #include <signal.h>
 #include <stdio.h>
 #include <sys/file.h>
-#include <sys/prctl.h>
 #include <sys/signalfd.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -16,6 +15,7 @@
 #include "core/base/text.h"
 #include "core/os/clock.h"
 #include "core/os/fd.h"
+#include "core/os/process.h"
 #include "sched/worker/launcher/host/root_command.h"
 #include "sched/worker/os/process_tree.h"
 
@@ -32,20 +32,15 @@ struct output {
 
 enum outcome { RUNNING, EXITED, TIMED_OUT, INTERRUPTED };
 
-[[noreturn]] static void execute(const struct hook_process *process, int output_fd, pid_t parent)
+[[noreturn]] static void execute(const struct hook_process *process, int output_fd)
 {
 	const char *environment[VARIABLES_MAX + 1] = {("PATH=" ROOT_PATH), ("HOME=" ROOT_HOME),
 						      "LANG=C.UTF-8"};
 	char *rest = process->variables;
 	uint32_t count = 3;
-	sigset_t none;
 
 	while (count < VARIABLES_MAX && rest != NULL && rest[0] != '\0')
 		environment[count++] = strsep(&rest, "\n");
-	sigemptyset(&none);
-	sigprocmask(SIG_SETMASK, &none, NULL);
-	if (setsid() < 0 || prctl(PR_SET_PDEATHSIG, SIGKILL) != 0 || getppid() != parent)
-		_exit(127);
 	if (chdir("/") != 0 || dup2(process->null_fd, STDIN_FILENO) < 0 ||
 	    dup2(output_fd, STDOUT_FILENO) < 0 || dup2(output_fd, STDERR_FILENO) < 0)
 		_exit(127);
@@ -117,7 +112,7 @@ static void describe_exit(const struct output *output, int status, char failure[
 			 (int)min_u64(strcspn(line, "\n"), HOOK_FAILURE_SIZE - 1), line);
 	else
 		snprintf(failure, HOOK_FAILURE_SIZE, "ended with code %d",
-			 WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status));
+			 process_exit_code(status));
 	text_sanitize(failure, false);
 }
 
@@ -157,16 +152,16 @@ static bool fail_to_start(char failure[HOOK_FAILURE_SIZE])
 
 bool hook_process_run(const struct hook_process *process, char failure[HOOK_FAILURE_SIZE])
 {
-	const pid_t parent = getpid();
 	int ends[2];
 
 	if (pipe2(ends, O_CLOEXEC) != 0)
 		return fail_to_start(failure);
 	AUTO_FD output_fd = ends[0];
-	const pid_t pid = fork();
+	const pid_t pid = process_fork((struct fork_options){
+		.death_signal = SIGKILL, .group = PROCESS_OWN_SESSION, .unblocks_signals = true});
 
 	if (pid == 0)
-		execute(process, ends[1], parent);
+		execute(process, ends[1]);
 	fd_close(ends[1]);
 	if (pid < 0)
 		return fail_to_start(failure);

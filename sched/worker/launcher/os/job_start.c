@@ -10,7 +10,6 @@
 #include <stdlib.h>
 #include <sys/file.h>
 #include <sys/mman.h>
-#include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -19,6 +18,7 @@
 #include "core/os/clock.h"
 #include "core/os/fd.h"
 #include "core/os/gpu_detect.h"
+#include "core/os/process.h"
 #include "sched/shared/proto/exec/exec_strings.h"
 #include "sched/shared/proto/exec/reserved_variables.h"
 #include "sched/shared/proto/exec/session_argv.h"
@@ -514,13 +514,10 @@ static bool join_in_child(struct job_starter *s, const struct checked_launch *la
 			  const struct launcher_request *request, int reply_fd)
 {
 	struct launcher_reply reply = {0};
-	const pid_t supervisor = getpid();
-	const pid_t child = fork();
+	const pid_t child = process_fork((struct fork_options){.death_signal = SIGKILL});
 
 	if (child != 0)
 		return child > 0;
-	if (prctl(PR_SET_PDEATHSIG, SIGKILL) != 0 || getppid() != supervisor)
-		_exit(1);
 	launch_plan_detach(s->plan);
 	execute(s, launch, request, &reply);
 	answer_join(reply_fd, &reply);

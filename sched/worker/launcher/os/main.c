@@ -19,6 +19,7 @@
 #include "core/base/text.h"
 #include "core/os/accept.h"
 #include "core/os/clock.h"
+#include "core/os/process.h"
 #include "core/proto/rpc.h"
 #include "sched/worker/launcher/os/supervisor.h"
 #include "sched/worker/launcher/os/workdirs.h"
@@ -52,7 +53,7 @@ static bool open_workdirs(struct server *s)
 static void start_cleaner(struct server *s)
 {
 	s->next_cleaner_us = clock_now_us() + TRASH_INTERVAL_MS * 1000;
-	const pid_t pid = open_workdirs(s) ? fork() : -1;
+	const pid_t pid = open_workdirs(s) ? process_fork((struct fork_options){0}) : -1;
 
 	if (pid == 0)
 		workdirs_become_cleaner(&s->workdirs);
@@ -74,15 +75,14 @@ static void exec_supervisor(const struct server *s)
 static void accept_connection(struct server *s)
 {
 	const int fd = accept_or_pause(SOCKET_FD, SOCK_CLOEXEC);
-	const pid_t parent = getpid();
 
 	if (fd < 0)
 		return;
-	const pid_t pid = s->supervisor_count < SUPERVISORS_MAX ? fork() : -1;
+	const struct fork_options options = {.death_signal = SIGTERM};
+	const pid_t pid = s->supervisor_count < SUPERVISORS_MAX ? process_fork(options) : -1;
 
 	if (pid == 0) {
-		if (prctl(PR_SET_PDEATHSIG, SIGTERM) == 0 && getppid() == parent &&
-		    dup2(fd, SOCKET_FD) >= 0)
+		if (dup2(fd, SOCKET_FD) >= 0)
 			exec_supervisor(s);
 		_exit(127);
 	}

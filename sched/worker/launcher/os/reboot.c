@@ -10,6 +10,7 @@
 
 #include "core/os/clock.h"
 #include "core/os/linux_compat.h"
+#include "core/os/process.h"
 #include "sched/worker/launcher/host/root_command.h"
 #include "sched/worker/spawn/launch_plan.h"
 
@@ -18,10 +19,7 @@
 [[noreturn]] static void execute(const char *command, int null_fd)
 {
 	static char *const environment[] = {"PATH=" ROOT_PATH, "HOME=" ROOT_HOME, NULL};
-	sigset_t none;
 
-	sigemptyset(&none);
-	sigprocmask(SIG_SETMASK, &none, NULL);
 	if (chdir("/") == 0 && dup2(null_fd, STDIN_FILENO) >= 0) {
 		(void)syscall(SYS_close_range, STDERR_FILENO + 1u, ~0u, 0u);
 		execle("/bin/sh", "sh", "-c", command, (char *)NULL, environment);
@@ -33,7 +31,7 @@
 static struct launcher_reply run_command(const struct job_starter *s)
 {
 	struct launcher_reply failure = {.type = LAUNCHER_FAILED};
-	const pid_t pid = fork();
+	const pid_t pid = process_fork((struct fork_options){.unblocks_signals = true});
 	int status;
 
 	if (pid == 0)
