@@ -81,7 +81,7 @@ def documented_words(source: Path) -> Iterator[str]:
     tables = [("problem", "guide/problems.md", "| Kind | Meaning |", 0),
               ("health", "guide/status.md", "| Level | Condition |", 1),
               ("state", "guide/status.md", "| State | Meaning |", 0),
-              ("journal-kind", "design/logs.md", "| `WITAN_KIND` | Meaning |", 0),
+              ("journal-kind", "guide/status.md", "| `WITAN_KIND` | Meaning |", 0),
               ("replication", "guide/pipelines.md", "| `Copies` | Meaning |", 0)]
     for subject, page, heading, column in tables:
         yield from (f"word {subject} {name}" for name in table_names(source, page, heading, column))
@@ -89,8 +89,7 @@ def documented_words(source: Path) -> Iterator[str]:
     yield from (f"word cause {name}" for name in re.findall(r"`(\w+)`", causes))
     for name in table_names(source, "guide/jobs.md", "| State | Meaning |") + ["running", "waiting"]:
         yield f"job-state {name}"
-    pages = [source / "README.md", source / "conf/design/logs.md", *source.glob("conf/guide/*.md"),
-             *source.glob("conf/man/*")]
+    pages = [source / "README.md", *source.glob("conf/guide/*.md"), *source.glob("conf/man/*")]
     for page in pages:
         for name in re.findall(r"(?:SLURM_)?WITAN_[A-Z_]+", page.read_text()):
             yield "variable " + next((prefix for prefix in VARIABLE_PREFIXES if name.startswith(prefix)), name)

@@ -1,4 +1,4 @@
-/* The limits of the HTTPS listener. net/http/README.md lists them for users. */
+/* The limits of the HTTPS listener. conf/guide/limits.md lists them for users. */
 #pragma once
 
 /* The deepest valid request, a job with steps, has fewer than half as many levels. */
