@@ -23,11 +23,13 @@ WARN := -Wall -Wextra -Wpedantic -Wconversion -Wshadow -Wstrict-prototypes -Wmis
         -Wundef -Wvla -Wswitch-enum
 VERSION := 0.7.0
 MSGPACK := $(shell pkg-config --exists msgpack-c 2>/dev/null && echo msgpack-c || echo msgpack)
-PKGS := libuv libsodium $(MSGPACK) inih libsystemd
+PKGS := libuv libsodium $(MSGPACK) inih libsystemd jansson
 PKG_CFLAGS := $(shell pkg-config --cflags $(PKGS) 2>/dev/null)
 # witan-slurm needs only the headers of libpmix. Its dependencies' paths would reorder a cross compiler's own.
 PKG_CFLAGS += $(patsubst -I%,-isystem%,$(shell pkg-config --cflags-only-I pmix 2>/dev/null | grep -o '[^ ]*pmix[^ ]*'))
 PKG_LIBS   := $(shell pkg-config --libs $(PKGS) 2>/dev/null)
+# libcsv has no pkg-config file.
+PKG_LIBS   += -lcsv
 # Before glibc 2.34, these are libraries of their own.
 PKG_LIBS   += -lpthread -ldl -lresolv -lrt -lutil
 # Only witan-fetch and the tests of its response parsers link these; the agent never does.

@@ -21,7 +21,6 @@
 #include "net/fetch/http.h"
 #include "net/fetch/reader.h"
 #include "net/https_client/session.h"
-#include "net/table/table_file.h"
 #include "net/transport/frame.h"
 
 #define SOCKET STDIN_FILENO
@@ -171,25 +170,6 @@ static void run_tasks(struct program *p)
 			fetch_command_turn(p->tasks[i]);
 }
 
-/* ---- tables, for the CLI ---- */
-
-static int read_table(void)
-{
-	AUTO_BUFFER content = BUFFER_INIT(LINES_SIZE_MAX);
-	AUTO_BUFFER response = BUFFER_INIT(TABLE_RESPONSE_MAX);
-	struct input_table table;
-
-	if (!fd_read_all(SOCKET, &content))
-		return 1;
-	input_table_init(&table);
-	const bool is_valid = table_file_read(&content, &table);
-
-	must(is_valid || table.error[0]);
-	must_ok(input_table_encode(&table, &response));
-	input_table_fini(&table);
-	return fd_write_all(SOCKET, buffer_bytes(&response)) ? 0 : 1;
-}
-
 /* ---- process setup ---- */
 
 /* Size of the address space in pages, including reservations; 0 if unknown. */
@@ -239,8 +219,6 @@ int main(int argc, char **argv)
 	if (argc == 2 && !strcmp(argv[1], HTTPS_CLIENT_ARGUMENT))
 		return https_client_run(SOCKET);
 	limit_memory();
-	if (argc == 2 && !strcmp(argv[1], TABLE_READER_ARGUMENT))
-		return read_table();
 	curl_global_init(CURL_GLOBAL_DEFAULT);
 	p.multi = curl_multi_init();
 	must(p.multi != NULL);

@@ -1,5 +1,4 @@
-/* Reads the file of `--each-row`: CSV, TSV or JSON Lines, told apart by content. Only witan-fetch
- * and witan-http link this folder, so that the agent needs neither libcsv nor Jansson. */
+/* Reads the file of `--each-row`: CSV, TSV or JSON Lines, told apart by content. */
 #pragma once
 
 #include "sched/shared/job/arrays/input_table.h"

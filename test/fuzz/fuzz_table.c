@@ -1,4 +1,4 @@
-/* Table files, lists, commands with columns, stored rows, and the response of witan-fetch. */
+/* Table files, lists, commands with columns, and stored rows. */
 #include "core/base/bytes_ops.h"
 #include "core/base/must.h"
 #include "net/table/table_file.h"
@@ -46,21 +46,17 @@ static void check_rows(struct input_table *table)
 static void check_file(struct bytes input)
 {
 	AUTO_BUFFER content = BUFFER_INIT(LINES_SIZE_MAX);
-	AUTO_BUFFER response = BUFFER_INIT(TABLE_RESPONSE_MAX);
-	struct input_table table, decoded;
+	struct input_table table;
 
 	input_table_init(&table);
-	input_table_init(&decoded);
 	must_ok(buffer_append(&content, input));
 	const bool is_valid = table_file_read(&content, &table);
 
 	must(is_valid == !table.error[0]);
-	must_ok(input_table_encode(&table, &response));
-	must(input_table_decode(buffer_bytes(&response), &decoded) == is_valid);
+	SOMETIMES(is_valid);
 	if (is_valid)
-		check_rows(&decoded);
+		check_rows(&table);
 	input_table_fini(&table);
-	input_table_fini(&decoded);
 }
 
 static void check_stored_row(struct bytes input)
@@ -115,9 +111,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	input_table_init(&table);
 	if (input_table_combine_list(&table, input))
 		check_rows(&table);
-	input_table_fini(&table);
-	input_table_init(&table);
-	SOMETIMES(input_table_decode(input, &table));
 	input_table_fini(&table);
 	return 0;
 }

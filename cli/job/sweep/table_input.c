@@ -1,10 +1,8 @@
-/* Has witan-fetch parse a table file, and combines it with lists. */
+/* Reads a table file, and combines it with lists. */
 #include "cli/job/sweep/table_input.h"
 
-#include <errno.h>
 #include <stdio.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "cli/base/fail.h"
 #include "cli/base/files.h"
@@ -12,33 +10,8 @@
 #include "cli/job/sweep/file_search.h"
 #include "cli/job/sweep/results_rows.h"
 #include "core/base/bytes_ops.h"
-#include "core/os/fd.h"
-#include "core/os/process.h"
+#include "net/table/table_file.h"
 #include "sched/shared/job/arrays/input_table.h"
-
-static int run_helper(struct bytes content, struct buffer *response)
-{
-	char program[PATH_MAX], argument[] = TABLE_READER_ARGUMENT;
-	char *const argv[] = {program, argument, NULL};
-	pid_t pid;
-
-	helper_find("witan-fetch", program);
-	const int socket = process_spawn_connected((struct process_options){.argv = argv}, &pid);
-
-	if (socket < 0)
-		return fail(EXIT_ERROR, "cannot start %s: %s; --each-row needs it next to witan",
-			    program, strerror(-socket));
-	const bool has_answered = fd_send_all(socket, content) && shutdown(socket, SHUT_WR) == 0 &&
-				  fd_read_all(socket, response);
-
-	close(socket);
-	if (process_wait(pid) != 0 || !has_answered || response->len == 0)
-		return fail(
-			EXIT_ERROR,
-			"%s did not read the table; check that it has the same version as witan",
-			program);
-	return EXIT_OK;
-}
 
 /* `name` may be NULL. */
 static void print_warnings(struct input_table *table, const char *name)
@@ -57,7 +30,6 @@ static int read_file(const char *path, struct input_table *table)
 	const bool is_stdin = !strcmp(path, "-");
 	const char *name = is_stdin ? "standard input" : path;
 	AUTO_BUFFER content = BUFFER_INIT(LINES_SIZE_MAX);
-	AUTO_BUFFER response = BUFFER_INIT(TABLE_RESPONSE_MAX);
 	const enum err err = file_read(is_stdin ? "/dev/stdin" : path, &content);
 
 	if (err == ERR_TOO_BIG)
@@ -67,11 +39,7 @@ static int read_file(const char *path, struct input_table *table)
 	if (err != OK)
 		return fail(EXIT_USAGE, "cannot read the table `%s`: %s%s", name, err_text(err),
 			    err == ERR_NOT_FOUND ? "; " FIX_LOCAL_PATH : "");
-	const int code = run_helper(buffer_bytes(&content), &response);
-
-	if (code != EXIT_OK)
-		return code;
-	if (!input_table_decode(buffer_bytes(&response), table))
+	if (!table_file_read(&content, table))
 		return fail(EXIT_USAGE, "%s: %s", name, table->error);
 	print_warnings(table, name);
 	return EXIT_OK;

@@ -14,7 +14,6 @@
 #include "sched/shared/job/arrays/row.h"
 
 #define EXCERPT_MAX     60u
-#define RESPONSE_FIELDS 6u
 
 void input_table_init(struct input_table *table)
 {
@@ -259,56 +258,4 @@ bool input_table_combine_list(struct input_table *table, struct bytes list)
 
 	free(values);
 	return is_added;
-}
-
-/* --- The response of witan-fetch --- */
-
-enum err input_table_encode(const struct input_table *table, struct buffer *out)
-{
-	struct pack p = pack_message(out, table->error[0] ? 1 : RESPONSE_FIELDS);
-
-	pack_str(&p, table->error);
-	if (table->error[0])
-		return pack_end(&p);
-	pack_bin(&p, buffer_bytes(&table->warnings));
-	pack_raw(&p, buffer_bytes(&table->names));
-	pack_u64(&p, table->lines.count);
-	pack_bin(&p, buffer_bytes(&table->rows));
-	pack_bin(&p, buffer_bytes(&table->doubts));
-	return pack_end(&p);
-}
-
-static bool has_rows(struct bytes text, uint32_t count)
-{
-	if (text.len == 0 || text.data[text.len - 1] != '\n')
-		return false;
-	for (; text.len > 0 && count > 0; count--)
-		if (bytes_split(text, '\n', &text).len == 0)
-			return false;
-	return text.len == 0 && count == 0;
-}
-
-bool input_table_decode(struct bytes response, struct input_table *table)
-{
-	struct unpack u = unpack_of(response);
-
-	(void)unpack_array(&u, 1);
-	unpack_str(&u, table->error, sizeof(table->error));
-	if (unpack_err(&u) == OK && table->error[0])
-		return false;
-	const struct bytes warnings = unpack_bin(&u, INPUT_TABLE_WARNINGS_MAX);
-	const struct bytes names = columns_decode(&u);
-	const uint32_t count = unpack_u32(&u);
-	const struct bytes rows = unpack_bin(&u, LINES_SIZE_MAX);
-	const struct bytes doubts = unpack_bin(&u, INPUT_TABLE_DOUBTS_MAX);
-
-	if (unpack_err(&u) != OK || !has_rows(rows, count))
-		return input_table_fail(table, "cannot decode the response of witan-fetch; check "
-					       "that it has the same version as witan");
-	buffer_must_append(&table->warnings, warnings);
-	buffer_must_append(&table->doubts, doubts);
-	buffer_must_append(&table->names, names);
-	buffer_must_append(&table->rows, rows);
-	table->lines.count = count;
-	return true;
 }

@@ -55,12 +55,3 @@ MUST_USE bool input_table_combine_list(struct input_table *table, struct bytes l
 /* Make `spec`, which has its command, an array over the rows; see table_command.h for what else
  * changes. It then borrows from `table`. */
 MUST_USE bool input_table_attach(struct input_table *table, struct job_spec *spec);
-
-/* witan-fetch reads a table file for the CLI. It takes the file's content up to the end of its
- * socket, and answers with [error] or ["", warnings, names, row count, rows, doubts]. */
-#define TABLE_READER_ARGUMENT "table"
-#define TABLE_RESPONSE_MAX    (LINES_SIZE_MAX + 2 * JOB_TEXT_MAX + INPUT_TABLE_DOUBTS_MAX)
-
-MUST_USE enum err input_table_encode(const struct input_table *table, struct buffer *out);
-/* Into a new table. Returns false also if the response holds an error. */
-MUST_USE bool input_table_decode(struct bytes response, struct input_table *table);
