@@ -8,6 +8,7 @@
 
 #include "cli/base/fail.h"
 #include "cli/format/csv.h"
+#include "cli/format/text_width.h"
 #include "core/base/id.h"
 #include "core/base/json_escape.h"
 #include "core/base/must.h"
@@ -172,15 +173,6 @@ static uint32_t terminal_columns(void)
 	return ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0 ? size.ws_col : 0;
 }
 
-static uint32_t utf8_length(const char *text)
-{
-	uint32_t count = 0;
-
-	for (; *text; text++)
-		count += ((unsigned char)*text & 0xc0) != 0x80;
-	return count;
-}
-
 /* A table of jobs shows FAILURE once a row has one. Returns that column, or column_count. */
 static uint32_t find_failure_column(const struct table *table)
 {
@@ -227,7 +219,7 @@ static uint32_t measure_columns(struct layout *layout)
 		for (uint32_t row = 0; row <= layout->table->row_count && is_shown(layout, i);
 		     row++) {
 			format_cell(layout, row, i, text);
-			uint32_t len = utf8_length(text);
+			uint32_t len = text_width(bytes_str(text));
 			layout->widths[i] = len > layout->widths[i] ? len : layout->widths[i];
 		}
 		total += layout->widths[i] ? layout->widths[i] + COLUMN_GAP : 0;
@@ -272,17 +264,14 @@ static void print_line(const struct layout *layout, uint32_t row)
 		if (!is_shown(layout, i))
 			continue;
 		format_cell(layout, row, i, text);
-		uint32_t len = utf8_length(text);
+		uint32_t len = text_width(bytes_str(text));
 		if (layout->table->truncate_lines && layout->terminal_width &&
 		    position + padding + len > layout->terminal_width) {
 			uint32_t available = layout->terminal_width > position + padding
 						     ? layout->terminal_width - position - padding
 						     : 0;
-			char *end = text;
 
-			while (*end && (available > 0 || ((unsigned char)*end & 0xc0) == 0x80))
-				available -= ((unsigned char)*end++ & 0xc0) != 0x80;
-			*end = '\0';
+			text[text_fit(bytes_str(text), available).len] = '\0';
 			if (*text)
 				printf("%*s%s", (int)padding, "", text);
 			break;

@@ -5,8 +5,8 @@
 #include <string.h>
 
 #include "cli/base/shell_word.h"
+#include "cli/format/text_width.h"
 #include "cli/view/job_row.h"
-#include "cli/view/text_width.h"
 #include "core/base/bytes_ops.h"
 #include "core/config/config.h"
 #include "sched/shared/job/end_cause.h"

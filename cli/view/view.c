@@ -8,7 +8,7 @@
 #include <sys/ioctl.h>
 #include <unistd.h>
 
-#include "cli/view/text_width.h"
+#include "cli/format/text_width.h"
 #include "core/base/bytes_ops.h"
 #include "core/base/minmax.h"
 #include "core/base/must.h"

@@ -113,11 +113,37 @@ static void a_table_that_is_too_wide_has_short_ids_that_differ(void **state)
 	free(got);
 }
 
+static void columns_line_up_after_wide_and_combining_characters(void **state)
+{
+	struct listing_cell cell[] = {{.kind = CELL_TEXT, .text = BYTES("日本語")},
+				      {.kind = CELL_U64, .number = 7},
+				      {.kind = CELL_TEXT, .text = BYTES("e\u0301")},
+				      {.kind = CELL_U64, .number = 8}};
+	struct table table = {.names = {BYTES("NAME"), BYTES("CODE")},
+			      .column_count = 2,
+			      .row_count = 2,
+			      .cells = cell};
+
+	(void)state;
+	assert_int_equal(setenv("LC_ALL", "C", 1), 0);
+	char *got = table_at(0, &table);
+
+	assert_string_equal(got, "NAME    CODE\n"
+				 "日本語  7\n"
+				 "e\u0301       8\n");
+	free(got);
+	table.truncate_lines = true;
+	got = table_at(5, &table);
+	assert_string_equal(got, "NAME\n日本\ne\u0301\n");
+	free(got);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(json_is_whole_whatever_a_command_writes),
 		cmocka_unit_test(a_table_that_is_too_wide_has_short_ids_that_differ),
+		cmocka_unit_test(columns_line_up_after_wide_and_combining_characters),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-#include "cli/view/text_width.h"
+#include "cli/format/text_width.h"
 #include "cli/view/view.h"
 #include "core/base/bytes_ops.h"
 

@@ -1,37 +1,33 @@
-/* Asks the C library for the widths of characters. */
-#include "cli/view/text_width.h"
+/* Widths come from wcwidth() in the locale C.UTF-8, whatever the user's locale is. libunistring would add
+ * about 180 KiB to the resident memory of every agent. */
+#include "cli/format/text_width.h"
 
 #include <locale.h>
 #include <wchar.h>
 
 #include "core/base/text.h"
 
-/* Where a width is unknown, 2 leaves a gap at worst, and never makes a line too long. */
-static uint32_t character_width(uint32_t code_point)
-{
-	static locale_t utf8;
-
-	if (code_point < 0x80)
-		return 1;
-	if (!utf8)
-		utf8 = newlocale(LC_CTYPE_MASK, "C.UTF-8", (locale_t)0);
-	if (!utf8)
-		return 2;
-	const locale_t previous = uselocale(utf8);
-	const int width = wcwidth((wchar_t)code_point);
-
-	uselocale(previous);
-	return width < 0 ? 2 : (uint32_t)width;
-}
-
-/* Returns the length of the first character. */
+/* Returns the length of the first character. Invalid and unprintable ones take a column, as the
+ * replacement character does. */
 static size_t measure_character(struct bytes text, uint32_t *width)
 {
+	static locale_t utf8;
 	uint32_t code_point;
 	const size_t len = text_decode_utf8(text, &code_point);
 
-	*width = len > 0 ? character_width(code_point) : 1;
-	return len > 0 ? len : 1;
+	/* ASCII does not need the locale's file. */
+	if (len <= 1) {
+		*width = 1;
+		return 1;
+	}
+	if (!utf8)
+		utf8 = newlocale(LC_CTYPE_MASK, "C.UTF-8", (locale_t)0);
+	const locale_t previous = uselocale(utf8);
+	const int columns = wcwidth((wchar_t)code_point);
+
+	uselocale(previous);
+	*width = columns < 0 ? 1 : (uint32_t)columns;
+	return len;
 }
 
 static struct bytes after(struct bytes text, size_t len)
