@@ -1,51 +1,31 @@
-/* Conversion of text files to UTF-8 with LF line endings. iconv is not used, because it loads its
- * UTF-16 converter from a file that small container images lack. */
+/* Conversion of text files to UTF-8 with LF line endings. */
 #include "core/base/text_file.h"
 
-static enum err append_utf8(struct buffer *out, uint32_t code_point)
+#include <errno.h>
+#include <iconv.h>
+
+/* `text` begins with a byte order mark, from which iconv takes the byte order. */
+static const char *convert_utf16(struct buffer *text, struct buffer *out)
 {
-	static const uint8_t lead[] = {0, 0, 0xc0, 0xe0, 0xf0};
-	const size_t len = code_point < 0x80      ? 1
-			   : code_point < 0x800   ? 2
-			   : code_point < 0x10000 ? 3
-						  : 4;
-	uint8_t encoded[4];
+	iconv_t converter = iconv_open("UTF-8", "UTF-16");
+	char *input = (char *)text->data;
+	size_t input_left = text->len;
+	const char *problem = NULL;
 
-	for (size_t i = len - 1; i > 0; i--, code_point >>= 6)
-		encoded[i] = (uint8_t)(0x80 | (code_point & 0x3f));
-	encoded[0] = (uint8_t)(lead[len] | code_point);
-	return buffer_append(out, bytes_of(encoded, len));
-}
+	if ((intptr_t)converter == -1)
+		return "the C library cannot load its converter for UTF-16; save the file as UTF-8";
+	while (input_left > 0 && !problem) {
+		char chunk[4096], *output = chunk;
+		size_t room = sizeof(chunk);
+		const size_t result = iconv(converter, &input, &input_left, &output, &room);
 
-/* `text` begins with a byte order mark. */
-static uint32_t utf16_unit(struct bytes text, size_t offset)
-{
-	const uint16_t unit = get_u16(text.data + offset);
-
-	return text.data[0] == 0xff ? unit : __builtin_bswap16(unit);
-}
-
-static const char *decode_utf16(struct bytes text, struct buffer *out)
-{
-	static const char invalid[] = "the file is not valid UTF-16; save it as UTF-8";
-
-	if (text.len % 2 != 0)
-		return invalid;
-	for (size_t i = 2; i < text.len; i += 2) {
-		uint32_t code_point = utf16_unit(text, i);
-
-		if (code_point >= 0xd800 && code_point <= 0xdfff) {
-			i += 2;
-			const uint32_t low = i < text.len ? utf16_unit(text, i) : 0;
-
-			if (code_point > 0xdbff || low < 0xdc00 || low > 0xdfff)
-				return invalid;
-			code_point = 0x10000 + ((code_point - 0xd800) << 10) + (low - 0xdc00);
-		}
-		if (append_utf8(out, code_point) != OK)
-			return "the file is too long when converted to UTF-8";
+		if (result == (size_t)-1 && errno != E2BIG)
+			problem = "the file is not valid UTF-16; save it as UTF-8";
+		else if (buffer_append(out, bytes_of(chunk, sizeof(chunk) - room)) != OK)
+			problem = "the file is too long when converted to UTF-8";
 	}
-	return NULL;
+	iconv_close(converter);
+	return problem;
 }
 
 static void normalize_line_endings(struct buffer *text)
@@ -68,7 +48,7 @@ static const char *normalize(struct buffer *text)
 	if (text->len >= 2 && (get_u16(text->data) == 0xfeff || get_u16(text->data) == 0xfffe)) {
 		struct buffer utf8 = BUFFER_INIT(text->limit);
 
-		const char *problem = decode_utf16(buffer_bytes(text), &utf8);
+		const char *problem = convert_utf16(text, &utf8);
 
 		buffer_fini(text);
 		*text = utf8;

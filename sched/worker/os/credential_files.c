@@ -9,7 +9,6 @@
 #include <unistd.h>
 
 #include "core/base/bytes_ops.h"
-#include "core/base/text_file.h"
 #include "core/os/fd.h"
 #include "core/proto/credentials.h"
 #include "core/proto/invite.h"
@@ -56,17 +55,27 @@ static bool is_token(struct bytes text)
 	return bytes_strip_prefix(&text, BYTES("witan_")) && is_hex_secret(text);
 }
 
-/* As `witan join` does, this ignores white space and quotes. The checksum rules out other text. */
-static bool is_invite_text(struct bytes text)
+/* `witan keygen` writes an invite too. As `witan join` does, this ignores a byte order mark, white space
+ * and quotes. The checksum rules out other text.
+ *
+ * An invite is ASCII, so UTF-16 only adds zero bytes. Converting it would let the invite through on a
+ * host where iconv cannot load its converter. */
+static bool is_invite(struct bytes text)
 {
 	char word[INVITE_TEXT_MAX];
 	struct invite invite;
 	size_t len = 0;
 
+	if (text.len > INVITE_FILE_MAX)
+		return false;
+	const bool is_utf16 = bytes_strip_prefix(&text, BYTES("\xff\xfe")) ||
+			      bytes_strip_prefix(&text, BYTES("\xfe\xff"));
+
+	(void)bytes_strip_prefix(&text, BYTES("\xef\xbb\xbf"));
 	for (size_t i = 0; i < text.len; i++) {
 		const uint8_t c = text.data[i];
 
-		if (isspace(c) || c == '"' || c == '\'')
+		if (isspace(c) || c == '"' || c == '\'' || (is_utf16 && c == '\0'))
 			continue;
 		if (c == '\0' || (len == 0 && c != 'w') || len == sizeof(word) - 1)
 			return false;
@@ -74,21 +83,6 @@ static bool is_invite_text(struct bytes text)
 	}
 	word[len] = '\0';
 	return invite_parse(word, &invite) == OK;
-}
-
-/* `witan keygen` writes an invite too. */
-static bool is_invite(struct bytes content)
-{
-	if (content.len > INVITE_FILE_MAX)
-		return false;
-	const uint8_t first = content.data[0];
-	const bool may_have_byte_order_mark = first == 0xef || first == 0xfe || first == 0xff;
-
-	if (!may_have_byte_order_mark)
-		return is_invite_text(content);
-	AUTO_BUFFER text = BUFFER_INIT(0);
-
-	return !text_file_copy(content, &text) && is_invite_text(buffer_bytes(&text));
 }
 
 static bool is_node_file(struct bytes content)

@@ -13,7 +13,7 @@
 #include "core/base/text_value.h"
 #include "sched/shared/job/arrays/row.h"
 
-#define EXCERPT_MAX     60u
+#define EXCERPT_MAX 60u
 
 void input_table_init(struct input_table *table)
 {
