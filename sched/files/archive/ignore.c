@@ -42,47 +42,19 @@ static void add_rule(struct ignore_rules *rules, struct bytes untrimmed, size_t 
 		(struct ignore_rule){pattern, base_len, level, directories_only, negated};
 }
 
-static void add_latin1_rule(struct ignore_rules *rules, struct bytes line, size_t base_len,
-			    int level)
-{
-	uint8_t *utf8 = grow_resize(NULL, line.len, 2);
-	size_t len = 0;
-
-	for (size_t i = 0; i < line.len; i++) {
-		const uint8_t c = line.data[i];
-
-		if (c < 0x80) {
-			utf8[len++] = c;
-		} else {
-			utf8[len++] = (uint8_t)(0xc0 | c >> 6);
-			utf8[len++] = (uint8_t)(0x80 | (c & 0x3f));
-		}
-	}
-	add_rule(rules, bytes_of(utf8, len), base_len, level);
-	free(utf8);
-}
-
-/* A pattern that is not UTF-8 matches names with the same bytes, and also the UTF-8 names that it
- * spells in Latin-1. */
-static void add_rules(struct ignore_rules *rules, const char *path, struct bytes text,
+/* A pattern in another encoding would miss the UTF-8 names that it is meant to leave out. */
+static bool add_rules(struct ignore_rules *rules, const char *path, struct bytes text,
 		      size_t base_len, int level)
 {
-	static bool has_warned; /* a small upload walks its files twice */
-
 	for (uint32_t number = 1; text.len > 0; number++) {
 		const struct bytes line = bytes_split(text, '\n', &text);
 		const size_t count = rules->count;
 
 		add_rule(rules, line, base_len, level);
-		if (rules->count == count || text_is_utf8(line))
-			continue;
-		add_latin1_rule(rules, line, base_len, level);
-		if (!has_warned)
-			report("warning: %s:%u is not UTF-8, and is read as Latin-1; save the file "
-			       "as UTF-8",
-			       path, number);
-		has_warned = true;
+		if (rules->count > count && !text_is_utf8(line))
+			return report("%s:%u is not UTF-8; save the file as UTF-8", path, number);
 	}
+	return true;
 }
 
 static bool load_file(struct ignore_rules *rules, const char *directory, size_t base_len, int level)
@@ -114,7 +86,7 @@ static bool load_file(struct ignore_rules *rules, const char *directory, size_t 
 			       bytes_equal(buffer_bytes(&text), BYTES(RESULTS_IGNORE_OLD_TEXT)));
 
 	if (ok && !names_results)
-		add_rules(rules, path, buffer_bytes(&text), base_len, level);
+		ok = add_rules(rules, path, buffer_bytes(&text), base_len, level);
 	return ok;
 }
 
