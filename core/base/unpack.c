@@ -1,4 +1,5 @@
-/* The bounded msgpack reader. See pack.h. */
+/* The bounded msgpack reader. See pack.h. It replaces the unpacker of msgpack-c, which reserved 4 GiB of
+ * address space for five bytes of input. */
 #include "core/base/pack.h"
 
 #include <string.h>

@@ -1,6 +1,6 @@
 /* Reads the entries of an untrusted tar archive. It decodes the format that witan writes
  * (sched/shared/proto/files/tar_header.h) itself. From the first entry of any other format on, it passes the archive
- * to libarchive. Prints no errors. */
+ * to libarchive, which takes 3.8 ms to load. Prints no errors. */
 #pragma once
 
 #include "sched/files/archive/tar_writer.h"

@@ -1,5 +1,5 @@
 /* Writes a tar archive (sched/shared/proto/files/tar_header.h) through a callback. After a failure, which the
- * callback has reported, every call fails. */
+ * callback has reported, every call fails. tar_header.h says why this is not libarchive. */
 #pragma once
 
 #include "sched/shared/proto/files/tar_header.h"

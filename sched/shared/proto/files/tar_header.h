@@ -1,5 +1,8 @@
 /* Encodes and decodes the headers of the tar archives that witan writes: POSIX's ustar and pax, with
- * version 1.0 of GNU tar's sparse files. */
+ * version 1.0 of GNU tar's sparse files.
+ *
+ * witan has its own tar code because loading libarchive takes 3.8 ms of CPU time, which a job of 12 ms
+ * would pay three times. Another writer would also change the hashes of uploads. */
 #pragma once
 
 #include <limits.h>
