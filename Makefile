@@ -33,11 +33,11 @@ PKG_LIBS   += -lcsv
 # Before glibc 2.34, these are libraries of their own.
 PKG_LIBS   += -lpthread -ldl -lresolv -lrt -lutil
 # Only witan-fetch and the tests of its response parsers link these; the agent never does.
-READER_LIBS := -ljansson -lexpat -lcsv
+READER_LIBS := -lexpat -lcsv
 # Likewise for witan-http.
-HTTP_LIBS := -lmicrohttpd -lgnutls -lhogweed -lgmp -ljansson -lcsv
+HTTP_LIBS := -lmicrohttpd -lgnutls -lhogweed -lgmp -lcsv
 CURL_LIBS  := -lcurl
-IMAGE_LIBS := -ljansson -lyaml
+IMAGE_LIBS := -lyaml
 PACK_LIBS  := -lzstd
 TAR_LIBS   := -larchive
 TLS_LIBS   := -lgnutls

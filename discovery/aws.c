@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/base/json_output.h"
 #include "core/base/must.h"
 #include "core/cloud/aws_error.h"
 #include "core/proto/node_info.h"
@@ -42,7 +43,7 @@ struct aws {
 	enum aws_action action;
 	bool schedulers_only;                /* first pass; the second lists all nodes */
 	char next_token[NEXT_TOKEN_MAX + 1]; /* "" for the first page */
-	uint32_t task_count;                 /* task ids in `body` */
+	json_t *task_ids;                    /* of the last ListTasks response */
 	bool none_found;                     /* this poll has returned no address yet */
 	bool warned_of_profile;
 	struct url_builder body;
@@ -134,38 +135,38 @@ static void add_ecs_paths(struct fetch_request *request, const char *node_path)
 	fetch_request_add_path(request, "Message");
 }
 
-/* Append `prefix`, `text` and a closing quote, unless `text` is empty. `text` is not escaped: it
- * must come from aws_copy_checked or a validated setting. */
-static void add_json_string(struct url_builder *body, const char *prefix, const char *text)
+static void add_unless_empty(json_t *object, const char *key, const char *text)
 {
-	if (!text[0])
-		return;
-	url_add(body, prefix);
-	url_add(body, text);
-	url_add(body, "\"");
+	if (text[0])
+		json_add_member(object, key, json_from_string(text));
 }
 
 static void list_tasks(struct aws *a, struct poller *poller)
 {
 	struct fetch_request request = fetch_request_make("POST", "", API_TIMEOUT_MS);
+	json_t *body = json_pack("{s:s, s:i}", "desiredStatus", "RUNNING", "maxResults", 100);
 
-	url_begin(&a->body, "{\"desiredStatus\":\"RUNNING\",\"maxResults\":100");
-	add_json_string(&a->body, ",\"cluster\":\"", a->identity.cluster);
-	add_json_string(&a->body, ",\"serviceName\":\"",
-			a->schedulers_only ? a->config->aws_scheduler_service
-					   : a->config->aws_service);
-	add_json_string(&a->body, ",\"nextToken\":\"", a->next_token);
-	url_add(&a->body, "}");
+	add_unless_empty(body, "cluster", a->identity.cluster);
+	add_unless_empty(body, "serviceName",
+			 a->schedulers_only ? a->config->aws_scheduler_service
+					    : a->config->aws_service);
+	add_unless_empty(body, "nextToken", a->next_token);
+	url_begin(&a->body, "");
+	url_add_json(&a->body, body);
 	add_ecs_paths(&request, "taskArns/[]");
 	send_request(a, poller, ECS_HEADERS "ListTasks", NULL, &request);
 }
 
-/* a->body already holds the task ids from the ListTasks response. */
 static void describe_tasks(struct aws *a, struct poller *poller)
 {
 #define INTERFACE "tasks/[]/containers/[]/networkInterfaces/[]/"
 	struct fetch_request request = fetch_request_make("POST", "", API_TIMEOUT_MS);
+	json_t *body = json_object();
 
+	add_unless_empty(body, "cluster", a->identity.cluster);
+	json_add_member(body, "tasks", json_incref(a->task_ids));
+	url_begin(&a->body, "");
+	url_add_json(&a->body, body);
 	add_ecs_paths(&request, INTERFACE "privateIpv4Address");
 	send_request(a, poller, ECS_HEADERS "DescribeTasks", INTERFACE "ipv6Address", &request);
 #undef INTERFACE
@@ -301,15 +302,6 @@ static void begin_poll(void *context, struct poller *poller)
 	warn_of_profile(a, poller);
 }
 
-/* Start the DescribeTasks body. add_task appends to it and finish_page closes it. */
-static void begin_task_list(struct aws *a)
-{
-	url_begin(&a->body, "{");
-	add_json_string(&a->body, "\"cluster\":\"", a->identity.cluster);
-	url_add(&a->body, a->identity.cluster[0] ? ",\"tasks\":[" : "\"tasks\":[");
-	a->task_count = 0;
-}
-
 /* The id is the last segment of arn:aws:ecs:eu-central-1:123456789012:task/cluster/0f9… */
 static void add_task(struct aws *a, struct bytes arn)
 {
@@ -318,7 +310,7 @@ static void add_task(struct aws *a, struct bytes arn)
 
 	if (slash && aws_copy_checked(bytes_of(slash + 1, (size_t)(arn.data + arn.len - slash - 1)),
 				      id, sizeof(id)))
-		add_json_string(&a->body, a->task_count++ > 0 ? ",\"" : "\"", id);
+		json_add_item(a->task_ids, json_from_string(id));
 }
 
 static void add_node(struct aws *a, struct poller *poller, struct bytes node)
@@ -349,8 +341,7 @@ static void finish_page(struct aws *a, struct poller *poller, struct bytes next_
 			return;
 		}
 	}
-	if (a->action == AWS_LIST_TASKS && a->task_count > 0) {
-		url_add(&a->body, "]}");
+	if (a->action == AWS_LIST_TASKS && json_array_size(a->task_ids) > 0) {
 		a->action = AWS_DESCRIBE_TASKS;
 		send_action(a, poller);
 		return;
@@ -382,7 +373,7 @@ static void handle_api_response(struct aws *a, struct poller *poller,
 	struct fetch_value value;
 
 	if (a->action == AWS_LIST_TASKS)
-		begin_task_list(a);
+		json_array_clear(a->task_ids);
 	while (fetch_response_next(response, &value)) {
 		if (value.path_index == FIELD_NODE || value.path_index == FIELD_NODE_IPV6)
 			add_node(a, poller, value.text);
@@ -419,6 +410,7 @@ static void aws_close(void *context)
 	struct aws *a = context;
 
 	aws_identity_fini(&a->identity);
+	json_decref(a->task_ids);
 	url_fini(&a->body);
 	free(a);
 }
@@ -434,6 +426,7 @@ struct discovery_provider aws_open(const struct config *config,
 	a->environment = *environment;
 	aws_identity_init(&a->identity, &a->environment,
 			  config->aws_service[0] || config->aws_scheduler_service[0]);
+	a->task_ids = json_array();
 	url_init(&a->body);
 	format_target(a);
 	return (struct discovery_provider){&ops, a, a->target};

@@ -9,6 +9,7 @@
 #include "cli/base/clock.h"
 #include "cli/base/fail.h"
 #include "cli/client/failover.h"
+#include "cli/format/render_json.h"
 #include "core/base/limits.h"
 #include "core/base/text.h"
 
@@ -33,9 +34,9 @@ static void print_change(void *context, enum table_change change, const struct t
 	char text[1024];
 
 	if (w->format == FORMAT_JSON || w->format == FORMAT_JSONL) {
-		printf("{\"change\":\"%s\",\"row\":", change_names[change]);
-		render_json_row(table, row);
-		puts("}");
+		render_json_line(json_pack("{s:s, s:o}", "change", change_names[change], "row",
+					   render_json_row(table, row)),
+				 stdout);
 		return;
 	}
 	printf("%s %-7s", text_time((uint64_t)time(NULL) * 1000000).s, change_names[change]);

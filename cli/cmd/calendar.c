@@ -8,6 +8,7 @@
 #include "cli/cmd/commands.h"
 #include "cli/cmd/common.h"
 #include "cli/doctor/account_warnings.h"
+#include "cli/format/render.h"
 #include "cli/job/files/file_options.h"
 #include "cli/job/submit/idempotency_key.h"
 #include "cli/job/submit/level_check.h"
@@ -217,7 +218,7 @@ static int run_now(struct command_context *ctx)
 	code = submission_send(&submission, ctx->client, &job);
 	submission_fini(&submission);
 	if (code == EXIT_OK)
-		printf(is_json ? "{\"id\": \"%s\"}\n" : "%s\n", id_text(job).s);
+		render_job_id(job, is_json);
 	return code;
 }
 

@@ -6,6 +6,7 @@
 #include <time.h>
 
 #include "cli/client/watch.h"
+#include "cli/format/render_json.h"
 #include "cli/job/submit/level_check.h"
 #include "cli/job/submit/parse_time.h"
 #include "cli/view/calendar_views.h"

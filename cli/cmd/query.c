@@ -5,6 +5,7 @@
 #include "cli/cmd/commands.h"
 #include "cli/cmd/common.h"
 #include "cli/cmd/event_args.h"
+#include "cli/format/render_json.h"
 #include "core/base/text.h"
 #include "core/proto/node_columns.h"
 #include "core/proto/node_rpc.h"
@@ -53,8 +54,8 @@ static void handle_row(struct query_results *results, const struct table *table,
 
 	table_text(table, row, query_columns[QUERY_NODE].name, name, sizeof(name));
 	if (results->format == FORMAT_JSON) {
-		fputs(results->answered + results->silent ? ",\n " : "[", stdout);
-		render_json_row(table, row);
+		render_json_begin_item(results->answered + results->silent);
+		render_json_value(render_json_row(table, row), stdout);
 	}
 	if (read_cell(table, row, QUERY_CODE).kind == CELL_NIL) {
 		if (results->silent++ < SILENT_NAMES_MAX)
@@ -92,7 +93,7 @@ static int print_summary(const struct query_results *results)
 	uint64_t silent = results->expected - results->answered;
 
 	if (results->format == FORMAT_JSON)
-		puts(results->answered + results->silent ? "]" : "[]");
+		render_json_end_array(results->answered + results->silent);
 	if (results->format == FORMAT_TABLE) {
 		fprintf(stderr, "%" PRIu32 " of %" PRIu64 " answered", results->answered,
 			results->expected);

@@ -8,6 +8,7 @@
 #include "cli/format/director_row.h"
 #include "cli/format/listing_reader.h"
 #include "cli/format/problem_text.h"
+#include "cli/format/render_json.h"
 #include "cli/view/status_view.h"
 #include "core/base/limits.h"
 #include "core/base/must.h"
@@ -63,18 +64,15 @@ static void print_json(const struct table *status, const struct problem_list *pr
 {
 	AUTO_BUFFER encoded = BUFFER_INIT(FRAME_MAX);
 	AUTO_TABLE table = {0};
+	json_t *object = render_json_row(status, 0);
+	json_t *items = json_array();
 
 	must_ok(problem_list_encode(problems, &encoded));
 	must_ok(table_decode(buffer_bytes(&encoded), &table));
-	fputs(format == FORMAT_JSON ? "[{" : "{", stdout);
-	render_json_members(status, 0);
-	fputs(",\"problems\":[", stdout);
-	for (uint32_t row = 0; row < table.row_count; row++) {
-		if (row > 0)
-			putchar(',');
-		render_json_row(&table, row);
-	}
-	puts(format == FORMAT_JSON ? "]}]" : "]}");
+	for (uint32_t row = 0; row < table.row_count; row++)
+		json_add_item(items, render_json_row(&table, row));
+	json_add_member(object, "problems", items);
+	render_json_line(format == FORMAT_JSON ? json_pack("[o]", object) : object, stdout);
 }
 
 /* The counts are left out if the director cannot be asked. */

@@ -4,6 +4,7 @@
 
 #include "cli/cmd/commands.h"
 #include "cli/cmd/common.h"
+#include "cli/format/render.h"
 #include "cli/job/submit/submit_options.h"
 #include "core/base/text.h"
 
@@ -26,7 +27,7 @@ static int run_submit(struct command_context *ctx)
 		code = command_send_submission(ctx, &submission, &job);
 	submission_fini(&submission);
 	if (code == EXIT_OK)
-		printf(is_json ? "{\"id\": \"%s\"}\n" : "%s\n", id_text(job).s);
+		render_job_id(job, is_json);
 	return code;
 }
 

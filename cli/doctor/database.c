@@ -5,10 +5,10 @@
 #include "cli/doctor/internal.h"
 #include "cli/setup/database_setup.h"
 #include "cli/setup/dynamodb_table.h"
+#include "core/base/json_output.h"
 #include "core/base/must.h"
 #include "core/config/database_config.h"
 #include "sched/store/etcd/etcd.h"
-#include "sched/store/http_database/json_body.h"
 
 /* An etcd that gets this far without a compaction is unlikely to have one scheduled. */
 #define UNCOMPACTED_REVISIONS_MAX 100000
@@ -97,12 +97,12 @@ static struct database_result read_header(struct database_client *client, uint64
 {
 	struct adapter_command command = {.action = "/v3/kv/range",
 					  .paths = {"header/cluster_id", "header/revision"}};
+	const struct bytes key = etcd_key_prefix(database_client_database(client));
 	struct url_builder body;
 
 	url_init(&body);
-	json_body_base64(&body, "{\"key\":", etcd_key_prefix(database_client_database(client)));
-	json_body_number(&body, ",\"revision\":", revision);
-	url_add(&body, "}");
+	url_add_json(&body, json_pack("{s:o, s:o}", "key", json_encode_base64(key), "revision",
+				      json_from_u64(revision)));
 	command.body = url_end(&body);
 	const struct database_result result = database_client_command(client, &command);
 

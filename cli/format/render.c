@@ -1,4 +1,4 @@
-/* Table and JSON output. */
+/* Lays out tables, and prints a listing in the chosen format. */
 #include "cli/format/render.h"
 
 #include <stdlib.h>
@@ -8,13 +8,12 @@
 
 #include "cli/base/fail.h"
 #include "cli/format/csv.h"
+#include "cli/format/render_json.h"
 #include "cli/format/text_width.h"
 #include "core/base/id.h"
-#include "core/base/json_escape.h"
 #include "core/base/must.h"
 #include "core/base/text.h"
 #include "core/proto/listing.h"
-#include "core/proto/node_columns.h"
 #include "core/proto/rpc.h"
 #include "sched/shared/api/job_columns.h"
 
@@ -27,126 +26,6 @@ bool output_format_is_table(enum output_format format)
 {
 	return format == FORMAT_TABLE || format == FORMAT_WIDE;
 }
-
-/* --- JSON --- */
-
-void render_json_string(const char *prefix, struct bytes text, FILE *out)
-{
-	struct json_escaper escaper = {.rest = text};
-
-	fputs(prefix, out);
-	fputc('"', out);
-	while (escaper.rest.len > 0) {
-		const struct bytes piece = json_escape_next(&escaper);
-
-		fwrite(piece.data, 1, piece.len, out);
-	}
-	fputc('"', out);
-}
-
-void render_json_labels(const char *prefix, struct bytes labels, FILE *out)
-{
-	fprintf(out, "%s{", prefix);
-	for (const char *separator = ""; labels.len > 0; separator = ",") {
-		struct bytes value;
-		const struct bytes label = bytes_split(labels, ',', &labels);
-
-		render_json_string(separator, bytes_split(label, '=', &value), out);
-		render_json_string(":", value, out);
-	}
-	fputc('}', out);
-}
-
-/* The column `LAST HEARD` becomes the key "last_heard". */
-static void print_json_key(struct bytes name)
-{
-	putchar('"');
-	for (size_t i = 0; i < name.len; i++) {
-		char c = (char)name.data[i];
-		putchar(c == ' ' ? '_' : c >= 'A' && c <= 'Z' ? c + 32 : c);
-	}
-	putchar('"');
-}
-
-static void print_json_scalar(const struct listing_cell *c)
-{
-	struct text_short storage;
-
-	switch (c->kind) {
-	case CELL_TEXT:
-	case CELL_TIME:
-	case CELL_DURATION:
-	case CELL_DATE:
-		render_json_string("", listing_cell_format(*c, &storage).text, stdout);
-		break;
-	case CELL_DECIMAL:
-		(void)listing_cell_format(*c, &storage);
-		fputs(storage.s, stdout);
-		break;
-	case CELL_U64:
-		printf("%llu", (unsigned long long)c->number);
-		break;
-	case CELL_BOOL:
-		fputs(c->number ? "true" : "false", stdout);
-		break;
-	case CELL_LIST: /* lists do not nest */
-	case CELL_NIL:
-		fputs("null", stdout);
-		break;
-	}
-}
-
-static void print_json_list(struct listing_cell list)
-{
-	struct listing_cell item;
-
-	putchar('[');
-	while (listing_list_next(&list, &item)) {
-		print_json_scalar(&item);
-		if (list.number > 0)
-			putchar(',');
-	}
-	putchar(']');
-}
-
-void render_json_members(const struct table *table, uint32_t row)
-{
-	for (uint32_t i = 0; i < table->column_count; i++) {
-		const struct listing_cell *c = table_cell(table, row, i);
-		if (table->client_only[i])
-			continue;
-		if (i)
-			putchar(',');
-		print_json_key(table->names[i]);
-		putchar(':');
-		if (c->kind == CELL_LIST)
-			print_json_list(*c);
-		else
-			print_json_scalar(c);
-		if (bytes_equal(table->names[i],
-				bytes_str(member_columns[MEMBER_LABELS_TEXT].name)))
-			render_json_labels(",\"label_map\":", c->text, stdout);
-	}
-}
-
-void render_json_row(const struct table *table, uint32_t row)
-{
-	putchar('{');
-	render_json_members(table, row);
-	putchar('}');
-}
-
-void render_json_part(const struct table *table, uint32_t printed, bool is_last)
-{
-	for (uint32_t row = 0; row < table->row_count; row++) {
-		fputs(printed + row > 0 ? ",\n " : "[", stdout);
-		render_json_row(table, row);
-	}
-	if (is_last)
-		puts(printed + table->row_count > 0 ? "]" : "[]");
-}
-
-/* --- tables --- */
 
 struct layout {
 	const struct table *table;
@@ -324,6 +203,15 @@ static void print_vertical(const struct table *table)
 	}
 }
 
+void render_job_id(struct id job, bool as_json)
+{
+	if (as_json)
+		render_json_id(job);
+	else
+		fputs(id_text(job).s, stdout);
+	putchar('\n');
+}
+
 void render_text(struct bytes text)
 {
 	if (text.len > 0 && isatty(STDOUT_FILENO)) {
@@ -380,10 +268,8 @@ void render_table(const struct table *table, enum output_format format, bool ver
 		render_json_part(table, 0, true);
 		break;
 	case FORMAT_JSONL:
-		for (uint32_t row = 0; row < table->row_count; row++) {
-			render_json_row(table, row);
-			putchar('\n');
-		}
+		for (uint32_t row = 0; row < table->row_count; row++)
+			render_json_line(render_json_row(table, row), stdout);
 		break;
 	case FORMAT_NAME:
 		for (uint32_t row = 0; row < table->row_count && table->column_count; row++) {

@@ -28,17 +28,10 @@ int render_listing(struct bytes encoded, enum output_format format, bool vertica
 int render_with_header(struct bytes encoded, enum output_format format, uint32_t header_columns);
 /* Print a listing that this process has built, and free it. */
 int render_builder(struct listing_builder *listing, enum output_format format, bool vertical);
-/* Print a decoded listing, or one row of it as a JSON object without a newline. */
+/* Print a decoded listing. */
 void render_table(const struct table *table, enum output_format format, bool vertical);
-void render_json_row(const struct table *table, uint32_t row);
-/* The same without the braces. */
-void render_json_members(const struct table *table, uint32_t row);
-/* Write `prefix`, then `text` as a JSON string. */
-void render_json_string(const char *prefix, struct bytes text, FILE *out);
-/* The same for `a=1,b=2`, as an object. */
-void render_json_labels(const char *prefix, struct bytes labels, FILE *out);
-/* Continue a JSON array that has `printed` rows so far, and close it if these are the last. */
-void render_json_part(const struct table *table, uint32_t printed, bool is_last);
+/* Print a job's ID on a line, alone or in a JSON object. */
+void render_job_id(struct id job, bool as_json);
 /* Print untrusted text: verbatim to a file or pipe, without control characters to a terminal. */
 void render_text(struct bytes text);
 /* The height of the terminal on stdout; 24 if unknown. */

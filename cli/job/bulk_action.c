@@ -9,6 +9,7 @@
 #include "cli/base/prompt.h"
 #include "cli/client/failover.h"
 #include "cli/client/pipeline.h"
+#include "cli/format/render_json.h"
 #include "cli/job/other_owners.h"
 #include "cli/job/set_warning.h"
 #include "core/base/grow.h"
@@ -103,12 +104,12 @@ static enum err encode_request(void *context, uint32_t item, struct buffer *argu
 
 static void print_changed(const struct selection *selection, struct id job)
 {
-	if (selection->format == FORMAT_JSON)
-		printf("%s{\"id\": \"%s\"}", selection->changed ? ",\n " : "[", id_text(job).s);
-	else if (selection->format == FORMAT_JSONL)
-		printf("{\"id\": \"%s\"}\n", id_text(job).s);
-	else
-		puts(id_text(job).s);
+	if (selection->format == FORMAT_JSON) {
+		render_json_begin_item(selection->changed);
+		render_json_id(job);
+	} else {
+		render_job_id(job, selection->format == FORMAT_JSONL);
+	}
 }
 
 static bool handle_response(void *context, uint32_t item, const struct rpc_response *response)
@@ -152,7 +153,7 @@ static int apply_to_listing(struct client *c, struct pages *pages, enum rpc_meth
 		code = pipeline_run(&pipeline, c);
 	free(selection->jobs);
 	if (selection->format == FORMAT_JSON)
-		puts(selection->changed ? "]" : "[]");
+		render_json_end_array(selection->changed);
 	if (code != EXIT_OK)
 		return fail(code, "%s", c->error);
 	if (selection->count == 0 && !selection->change)

@@ -1,14 +1,15 @@
-/* DescribeTable and CreateTable. The table's name was validated, and needs no escaping. */
+/* DescribeTable and CreateTable. */
 #include "cli/setup/dynamodb_table.h"
 
 #include <stdio.h>
 
 #include "cli/base/fail.h"
 #include "cli/base/retry.h"
+#include "core/base/json_output.h"
+#include "core/cloud/url.h"
 
 /* DynamoDB usually takes a few seconds. */
 #define CREATE_TIMEOUT_MS 300000
-#define BODY_MAX          1024
 
 #define KEY_NAME          "Table/KeySchema/[]/AttributeName"
 #define ATTRIBUTE                                                                                  \
@@ -28,18 +29,35 @@ static bool has_string_key(const struct database_record *fields, int field, stru
 	return bytes_equal(fields[field].value, name);
 }
 
+/* Takes `request`, which becomes the command's body. */
+static struct database_result send_command(struct database_client *client,
+					   struct adapter_command command, json_t *request)
+{
+	struct url_builder body;
+
+	url_init(&body);
+	url_add_json(&body, request);
+	command.body = url_end(&body);
+	const struct database_result result = database_client_command(client, &command);
+
+	url_fini(&body);
+	return result;
+}
+
+static json_t *make_request(const struct config *config)
+{
+	return json_pack("{s:o}", "TableName", json_from_string(config->dynamodb_table));
+}
+
 struct dynamodb_table dynamodb_table_describe(struct database_client *client,
 					      const struct config *config)
 {
-	char body[BODY_MAX];
 	const struct adapter_command command = {
-		"DescribeTable",
-		body,
-		{"Table/TableStatus", "Table/Replicas/[]/RegionName", KEY_NAME, KEY_NAME, ATTRIBUTE,
-		 ATTRIBUTE, ATTRIBUTE, ATTRIBUTE, ATTRIBUTE}};
-
-	snprintf(body, sizeof(body), "{\"TableName\":\"%s\"}", config->dynamodb_table);
-	struct dynamodb_table table = {.result = database_client_command(client, &command)};
+		.action = "DescribeTable",
+		.paths = {"Table/TableStatus", "Table/Replicas/[]/RegionName", KEY_NAME, KEY_NAME,
+			  ATTRIBUTE, ATTRIBUTE, ATTRIBUTE, ATTRIBUTE, ATTRIBUTE}};
+	struct dynamodb_table table = {.result =
+					       send_command(client, command, make_request(config))};
 	const struct database_record *fields = table.result.records;
 
 	if (table.result.status != DATABASE_OK)
@@ -56,21 +74,24 @@ struct dynamodb_table dynamodb_table_describe(struct database_client *client,
 	return table;
 }
 
+/* A list that gives a property of the keys pk and sk. */
+static json_t *describe_keys(const char *property, const char *of_pk, const char *of_sk)
+{
+	return json_pack("[{s:s, s:s}, {s:s, s:s}]", "AttributeName", "pk", property, of_pk,
+			 "AttributeName", "sk", property, of_sk);
+}
+
 static int create_table(struct database_client *client, const struct config *config)
 {
-	char body[BODY_MAX];
-	const struct adapter_command command = {.action = "CreateTable", .body = body};
+	const struct adapter_command command = {.action = "CreateTable"};
+	json_t *request = make_request(config);
 
-	snprintf(body, sizeof(body),
-		 "{\"TableName\":\"%s\",\"BillingMode\":\"PAY_PER_REQUEST\",\"KeySchema\":["
-		 "{\"AttributeName\":\"pk\",\"KeyType\":\"HASH\"},"
-		 "{\"AttributeName\":\"sk\",\"KeyType\":\"RANGE\"}],\"AttributeDefinitions\":["
-		 "{\"AttributeName\":\"pk\",\"AttributeType\":\"S\"},"
-		 "{\"AttributeName\":\"sk\",\"AttributeType\":\"S\"}]}",
-		 config->dynamodb_table);
+	json_add_member(request, "BillingMode", json_string("PAY_PER_REQUEST"));
+	json_add_member(request, "KeySchema", describe_keys("KeyType", "HASH", "RANGE"));
+	json_add_member(request, "AttributeDefinitions", describe_keys("AttributeType", "S", "S"));
 	printf("creating DynamoDB table %s\n", config->dynamodb_table);
 	fflush(stdout);
-	const struct database_result result = database_client_command(client, &command);
+	const struct database_result result = send_command(client, command, request);
 
 	return result.status == DATABASE_CONFLICT ? EXIT_OK : database_client_report(&result);
 }

@@ -7,8 +7,8 @@
 #include "cli/base/fail.h"
 #include "cli/client/arguments.h"
 #include "cli/format/listing_reader.h"
+#include "cli/format/render_json.h"
 #include "cli/watcher/connection.h"
-#include "cli/watcher/event_json.h"
 #include "cli/watcher/wakeup.h"
 #include "core/base/bytes_ops.h"
 #include "sched/shared/state/schema_version.h"
@@ -133,26 +133,28 @@ static int poll_holder(struct holder_watcher *w)
 	return EXIT_OK;
 }
 
-static void write_holder(const char *key, const struct holder *holder, FILE *out)
+static json_t *holder_to_json(const struct holder *holder)
 {
-	if (holder->fence == 0) {
-		fprintf(out, ",\"%s\":null", key);
-		return;
-	}
-	fprintf(out, ",\"%s\":{\"job\":\"%s\"", key, holder->job);
-	event_json_text("worker", holder->worker, out);
-	event_json_text("ip", holder->ip, out);
-	event_json_number("fence", true, holder->fence, out);
-	fputc('}', out);
+	if (holder->fence == 0)
+		return json_null();
+	json_t *object = json_object();
+
+	json_add_member(object, "job", json_from_string(holder->job));
+	json_add_member(object, "worker", render_json_text_or_null(holder->worker));
+	json_add_member(object, "ip", render_json_text_or_null(holder->ip));
+	json_add_member(object, "fence", json_from_u64(holder->fence));
+	return object;
 }
 
 static void write_input(const struct holder_watcher *w, FILE *out)
 {
-	fprintf(out, "{\"initial\":%s", w->has_delivered ? "false" : "true");
-	event_json_text("name", w->query->name, out);
-	write_holder("holder", &w->present, out);
-	write_holder("previous", &w->delivered, out);
-	fputs("}\n", out);
+	json_t *input = json_object();
+
+	json_add_member(input, "initial", json_boolean(!w->has_delivered));
+	json_add_member(input, "name", render_json_text_or_null(w->query->name));
+	json_add_member(input, "holder", holder_to_json(&w->present));
+	json_add_member(input, "previous", holder_to_json(&w->delivered));
+	render_json_line(input, out);
 }
 
 /* A failed run may have applied a change in part, so it is repeated even if that was undone. */

@@ -4,7 +4,7 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "cli/watcher/event_json.h"
+#include "cli/format/render_json.h"
 #include "core/base/text.h"
 #include "sched/shared/auth/owner.h"
 
@@ -55,71 +55,81 @@ bool job_input_matches(const struct job_event_filter *filter, const struct job_e
 	       is_selected(filter->calendar, event->calendar);
 }
 
-static void write_array(const struct job_event *event, FILE *out)
+static json_t *number_or_null(bool is_known, uint64_t number)
 {
-	if (event->array_total == 0) {
-		event_json_text("array", NULL, out);
-		return;
-	}
+	return is_known ? json_from_u64(number) : json_null();
+}
+
+static json_t *array_to_json(const struct job_event *event)
+{
+	if (event->array_total == 0)
+		return json_null();
 	const bool has_ended = job_state_is_ended(event->state);
+	json_t *array = json_object();
 
-	fprintf(out, ",\"array\":{\"total\":%" PRIu32, event->array_total);
-	event_json_number("succeeded", has_ended, event->array_succeeded, out);
-	event_json_number("failed", has_ended, event->array_failed, out);
-	fputc('}', out);
+	json_add_member(array, "total", json_from_u64(event->array_total));
+	json_add_member(array, "succeeded", number_or_null(has_ended, event->array_succeeded));
+	json_add_member(array, "failed", number_or_null(has_ended, event->array_failed));
+	return array;
 }
 
-static void write_job(const struct job_event *event, FILE *out)
+static json_t *job_to_json(const struct job_event *event)
 {
-	fprintf(out, ",\"job\":{\"id\":\"%s\"", id_text(event->job).s);
-	event_json_number("number", event->number != 0, event->number, out);
-	event_json_text("name", event->name, out);
-	event_json_text("summary", event->name[0] ? event->name : event->command, out);
-	event_json_text("state", job_state_name(event->state), out);
-	event_json_text("end_cause", end_cause_names[event->end_cause], out);
-	event_json_number("exit_code", event->exit_code >= 0, (uint32_t)event->exit_code, out);
-	event_json_text("user", event->owner, out);
-	event_json_text("account", event->account, out);
-	event_json_number("uid", true, event->uid, out);
-	event_json_text("worker", event->worker, out);
-	event_json_number("attempt", true, event->attempt, out);
-	event_json_text("kind", event->kind, out);
-	event_json_text("calendar", event->calendar, out);
-	event_json_time("submitted_at", event->submitted_us, out);
-	event_json_time("started_at", event->started_us, out);
-	write_array(event, out);
-	fputc('}', out);
+	json_t *job = json_object();
+
+	json_add_member(job, "id", json_from_string(id_text(event->job).s));
+	json_add_member(job, "number", number_or_null(event->number != 0, event->number));
+	json_add_member(job, "name", render_json_text_or_null(event->name));
+	json_add_member(job, "summary",
+			render_json_text_or_null(event->name[0] ? event->name : event->command));
+	json_add_member(job, "state", render_json_text_or_null(job_state_name(event->state)));
+	json_add_member(job, "end_cause",
+			render_json_text_or_null(end_cause_names[event->end_cause]));
+	json_add_member(job, "exit_code",
+			number_or_null(event->exit_code >= 0, (uint32_t)event->exit_code));
+	json_add_member(job, "user", render_json_text_or_null(event->owner));
+	json_add_member(job, "account", render_json_text_or_null(event->account));
+	json_add_member(job, "uid", json_from_u64(event->uid));
+	json_add_member(job, "worker", render_json_text_or_null(event->worker));
+	json_add_member(job, "attempt", json_from_u64(event->attempt));
+	json_add_member(job, "kind", render_json_text_or_null(event->kind));
+	json_add_member(job, "calendar", render_json_text_or_null(event->calendar));
+	json_add_member(job, "submitted_at", render_json_time_or_null(event->submitted_us));
+	json_add_member(job, "started_at", render_json_time_or_null(event->started_us));
+	json_add_member(job, "array", array_to_json(event));
+	return job;
 }
 
-static void write_mail(const struct job_event *event, FILE *out)
+static json_t *mail_to_json(const struct job_event *event)
 {
-	if (!event->wants_mail) {
-		event_json_text("mail", NULL, out);
-		return;
-	}
-	fprintf(out, ",\"mail\":{\"hidden\":%s", event->is_redacted ? "true" : "false");
-	event_json_text("to", event->mail_user, out);
-	fputc('}', out);
+	if (!event->wants_mail)
+		return json_null();
+	return json_pack("{s:b, s:o}", "hidden", event->is_redacted, "to",
+			 render_json_text_or_null(event->mail_user));
+}
+
+/* A gap has the position of the last event that it stands for. Other ids include the time, because a
+ * scheduler that returns to a snapshot of its disk uses positions again. */
+static json_t *id_to_json(const struct job_event *event)
+{
+	if (event->type == JOB_EVENT_GAP)
+		return json_sprintf("%" PRIx64 "-%" PRIu64 "-gap", event->cursor.log,
+				    event->cursor.position);
+	return json_sprintf("%" PRIx64 "-%" PRIu64 "-%" PRIx64, event->cursor.log,
+			    event->cursor.position, event->time_us);
 }
 
 void job_input_write(const struct job_event *event, FILE *out)
 {
 	const bool is_gap = event->type == JOB_EVENT_GAP;
+	const uint64_t time_us = event->real_end_us ? event->real_end_us : event->time_us;
+	json_t *input = json_object();
 
-	/* A gap has the position of the last event that it stands for. Other ids include the time,
-	 * because a scheduler that returns to a snapshot of its disk uses positions again. */
-	fprintf(out, "{\"event\":\"%s\",\"id\":\"%" PRIx64 "-%" PRIu64,
-		job_event_names[event->type], event->cursor.log, event->cursor.position);
-	if (is_gap)
-		fputs("-gap\"", out);
-	else
-		fprintf(out, "-%" PRIx64 "\"", event->time_us);
-	event_json_time("time", event->real_end_us ? event->real_end_us : event->time_us, out);
-	event_json_text("reason", event->reason, out);
-	if (is_gap)
-		event_json_text("job", NULL, out);
-	else
-		write_job(event, out);
-	write_mail(event, out);
-	fputs("}\n", out);
+	json_add_member(input, "event", json_string(job_event_names[event->type]));
+	json_add_member(input, "id", id_to_json(event));
+	json_add_member(input, "time", render_json_time_or_null(time_us));
+	json_add_member(input, "reason", render_json_text_or_null(event->reason));
+	json_add_member(input, "job", is_gap ? json_null() : job_to_json(event));
+	json_add_member(input, "mail", mail_to_json(event));
+	render_json_line(input, out);
 }

@@ -3,7 +3,7 @@
 
 #include <stdlib.h>
 
-#include "cli/format/render.h"
+#include "cli/format/render_json.h"
 #include "core/base/grow.h"
 
 /* A member before and after. Either is NULL if the node did not know it. */
@@ -99,75 +99,71 @@ bool json_input_has_changes(const struct json_input *input, const struct member_
 }
 
 /* `is_known` is false for a member that the node has forgotten. */
-static void write_member(const struct watched_member *member, bool is_known, FILE *out)
+static json_t *member_to_json(const struct watched_member *member, bool is_known)
 {
-	const char *separator = "";
+	if (!member)
+		return json_null();
+	const char *state = is_known ? member_filter_states[member->state] : "unknown";
+	json_t *object = json_object();
+	json_t *roles = json_array();
 
-	if (!member) {
-		fputs("null", out);
-		return;
-	}
-	fprintf(out, "{\"id\":\"%s\"", id_text(member->id).s);
-	render_json_string(",\"name\":", bytes_str(member->name), out);
-	render_json_string(",\"address\":", bytes_str(member->address), out);
-	render_json_string(",\"ip\":", bytes_str(watched_member_ip(member).s), out);
-	fprintf(out, ",\"state\":\"%s\",\"roles\":[",
-		is_known ? member_filter_states[member->state] : "unknown");
-	for (struct bytes rest = bytes_str(member->roles); rest.len > 0; separator = ",")
-		render_json_string(separator, bytes_split(rest, ',', &rest), out);
-	render_json_string("],\"zone\":", bytes_str(member->zone), out);
-	render_json_labels(",\"labels\":", bytes_str(member->labels), out);
-	fputc('}', out);
+	for (struct bytes rest = bytes_str(member->roles); rest.len > 0;)
+		json_add_item(roles, json_from_bytes(bytes_split(rest, ',', &rest)));
+	json_add_member(object, "id", json_from_string(id_text(member->id).s));
+	json_add_member(object, "name", json_from_string(member->name));
+	json_add_member(object, "address", json_from_string(member->address));
+	json_add_member(object, "ip", json_from_string(watched_member_ip(member).s));
+	json_add_member(object, "state", json_string(state));
+	json_add_member(object, "roles", roles);
+	json_add_member(object, "zone", json_from_string(member->zone));
+	json_add_member(object, "labels", render_json_labels(bytes_str(member->labels)));
+	return object;
 }
 
-static void write_members(const struct member_pair *pairs, uint32_t count, FILE *out)
+static json_t *members_to_json(const struct member_pair *pairs, uint32_t count)
 {
-	const char *separator = "";
+	json_t *members = json_array();
 
-	for (uint32_t i = 0; i < count; i++) {
-		if (!matches(pairs[i].after))
-			continue;
-		fputs(separator, out);
-		write_member(pairs[i].after, true, out);
-		separator = ",";
-	}
+	for (uint32_t i = 0; i < count; i++)
+		if (matches(pairs[i].after))
+			json_add_item(members, member_to_json(pairs[i].after, true));
+	return members;
 }
 
-static void write_changes(const struct member_pair *pairs, uint32_t count, FILE *out)
+static json_t *changes_to_json(const struct member_pair *pairs, uint32_t count)
 {
-	const char *separator = "";
+	json_t *changes = json_array();
 
 	for (uint32_t i = 0; i < count; i++) {
 		const char *type = change_type(pairs[i]);
 
 		if (!type)
 			continue;
-		fprintf(out, "%s{\"type\":\"%s\",\"member\":", separator, type);
-		write_member(latest(&pairs[i]), pairs[i].after != NULL, out);
-		fputs(",\"previous\":", out);
-		write_member(matches(pairs[i].before) ? pairs[i].before : NULL, true, out);
-		fputc('}', out);
-		separator = ",";
+		json_t *member = member_to_json(latest(&pairs[i]), pairs[i].after != NULL);
+		json_t *previous =
+			member_to_json(matches(pairs[i].before) ? pairs[i].before : NULL, true);
+
+		json_add_item(changes, json_pack("{s:s, s:o, s:o}", "type", type, "member", member,
+						 "previous", previous));
 	}
+	return changes;
 }
 
 void json_input_write(const struct json_input *input, const struct member_snapshot *now, FILE *out)
 {
 	uint32_t count;
 	struct member_pair *pairs = pair_members(&input->delivered.members, &now->members, &count);
+	json_t *object = json_object();
 
-	fprintf(out, "{\"initial\":%s,\"members\":[", input->has_delivered ? "false" : "true");
-	write_members(pairs, count, out);
-	fputs("],\"changes\":[", out);
-	write_changes(pairs, count, out);
-	fputc(']', out);
+	json_add_member(object, "initial", json_boolean(!input->has_delivered));
+	json_add_member(object, "members", members_to_json(pairs, count));
+	json_add_member(object, "changes", changes_to_json(pairs, count));
 	if (input->with_director) {
-		fputs(",\"director\":", out);
-		write_member(find_director(now), true, out);
-		fprintf(out, ",\"director_changed\":%s",
-			director_changed(input, now) ? "true" : "false");
+		json_add_member(object, "director", member_to_json(find_director(now), true));
+		json_add_member(object, "director_changed",
+				json_boolean(director_changed(input, now)));
 	}
-	fputs("}\n", out);
+	render_json_line(object, out);
 	free(pairs);
 }
 

@@ -7,8 +7,8 @@
 #include "cli/base/clock.h"
 #include "cli/base/fail.h"
 #include "cli/client/problem_reader.h"
+#include "cli/format/render_json.h"
 #include "cli/watcher/connection.h"
-#include "cli/watcher/event_json.h"
 #include "cli/watcher/wakeup.h"
 #include "core/base/bytes_ops.h"
 #include "core/base/crc.h"
@@ -94,29 +94,45 @@ static bool has_expired(const struct tracked_problem *item)
 	       problem->deadline_us != 0 && problem->deadline_us <= item->absent_us;
 }
 
+static json_t *problem_to_json(const struct problem *problem)
+{
+	const struct problem_description *kind = problem_describe(problem->kind);
+	json_t *object = json_object();
+	char remedy[PROBLEM_TEXT_MAX];
+
+	json_add_member(object, "kind", json_string(kind->name));
+	json_add_member(object, "severity",
+			render_json_text_or_null(problem_severity_name(kind->severity)));
+	json_add_member(object, "subject", render_json_text_or_null(problem->subject));
+	json_add_member(object, "node",
+			render_json_text_or_null(
+				id_is_none(problem->node) ? NULL : id_text(problem->node).s));
+	json_add_member(object, "count", json_from_u64(problem->count));
+	json_add_member(object, "since", render_json_time_or_null(problem->since_us));
+	json_add_member(object, "deadline", render_json_time_or_null(problem->deadline_us));
+	json_add_member(object, "detail", render_json_text_or_null(problem->detail));
+	json_add_member(object, "remedy",
+			render_json_text_or_null(problem_remedy(problem, remedy)));
+	return object;
+}
+
 static void write_input(const struct tracked_problem *item, FILE *out)
 {
 	const struct problem *problem = &item->problem;
-	const struct problem_description *kind = problem_describe(problem->kind);
 	const uint32_t subject_hash =
 		crc32c((uint32_t)id_hash(problem->node), bytes_str(problem->subject));
-	char remedy[PROBLEM_TEXT_MAX];
+	json_t *input = json_object();
 
-	fprintf(out, "{\"event\":\"%s\",\"id\":\"%s-%08" PRIx32 "-%" PRIx64 "\"", event_name(item),
-		kind->name, subject_hash, item->event_us);
-	event_json_time("time", item->event_us, out);
+	json_add_member(input, "event", json_string(event_name(item)));
+	json_add_member(input, "id",
+			json_sprintf("%s-%08" PRIx32 "-%" PRIx64,
+				     problem_describe(problem->kind)->name, subject_hash,
+				     item->event_us));
+	json_add_member(input, "time", render_json_time_or_null(item->event_us));
 	if (has_expired(item))
-		fputs(",\"expired\":true", out);
-	fprintf(out, ",\"problem\":{\"kind\":\"%s\"", kind->name);
-	event_json_text("severity", problem_severity_name(kind->severity), out);
-	event_json_text("subject", problem->subject, out);
-	event_json_text("node", id_is_none(problem->node) ? NULL : id_text(problem->node).s, out);
-	event_json_number("count", true, problem->count, out);
-	event_json_time("since", problem->since_us, out);
-	event_json_time("deadline", problem->deadline_us, out);
-	event_json_text("detail", problem->detail, out);
-	event_json_text("remedy", problem_remedy(problem, remedy), out);
-	fputs("}}\n", out);
+		json_add_member(input, "expired", json_true());
+	json_add_member(input, "problem", problem_to_json(problem));
+	render_json_line(input, out);
 }
 
 static void deliver(struct problem_watcher *w, struct tracked_problem *item)

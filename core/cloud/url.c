@@ -1,6 +1,7 @@
 /* String building and percent-encoding for API requests. */
 #include "core/cloud/url.h"
 
+#include "core/base/json_output.h"
 #include "core/base/limits.h"
 
 static void append(struct url_builder *url, struct bytes text)
@@ -49,6 +50,12 @@ void url_add_escaped(struct url_builder *url, const char *prefix, struct bytes t
 		append(url,
 		       is_unreserved(c) ? bytes_of(&c, 1) : bytes_of(escaped, sizeof(escaped)));
 	}
+}
+
+void url_add_json(struct url_builder *url, json_t *value)
+{
+	if (json_write(&url->text, value) != OK)
+		url->overflowed = true;
 }
 
 const char *url_end(struct url_builder *url)

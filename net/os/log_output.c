@@ -14,7 +14,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "core/base/json_escape.h"
+#include "core/base/json_output.h"
 #include "core/base/must.h"
 #include "core/base/text.h"
 #include "core/os/clock.h"
@@ -176,28 +176,20 @@ static bool send_to_journal(struct log_output *output, enum log_level level, con
 static enum err format_json(const char *timestamp, const char *level, const char *fields,
 			    const char *text, struct buffer *out)
 {
-	char prefix[96];
+	json_t *entry = json_pack("{s:s, s:s, s:o}", "time", timestamp, "level", level, "message",
+				  json_from_string(text));
 	const char *field;
 	size_t len;
 
-	(void)snprintf(prefix, sizeof(prefix),
-		       "{\"time\":\"%s\",\"level\":\"%s\",\"message\":", timestamp, level);
-	enum err err = buffer_append(out, bytes_str(prefix));
-	if (err == OK)
-		err = json_append_string(out, bytes_str(text));
-	while (err == OK && (field = field_next(&fields, &len))) {
-		size_t name_len = strcspn(field, "=");
+	while ((field = field_next(&fields, &len))) {
+		struct bytes value;
+		const struct bytes name = bytes_split(bytes_of(field, len), '=', &value);
 
-		err = buffer_append(out, BYTES(","));
-		if (err == OK)
-			err = json_append_string(out, bytes_of(field, name_len));
-		if (err == OK)
-			err = buffer_append(out, BYTES(":"));
-		if (err == OK)
-			err = json_append_string(
-				out, bytes_of(field + name_len + 1, len - name_len - 1));
+		json_add_member_bytes(entry, name, json_from_bytes(value));
 	}
-	return err == OK ? buffer_append(out, BYTES("}\n")) : err;
+	const enum err err = json_write(out, entry);
+
+	return err == OK ? buffer_append(out, BYTES("\n")) : err;
 }
 
 enum err log_output_format(bool json, enum log_level level, uint64_t wall_us, const char *fields,

@@ -6,7 +6,7 @@
 #include "cli/format/csv.h"
 #include "core/base/bytes_ops.h"
 #include "core/base/grow.h"
-#include "core/base/json_escape.h"
+#include "core/base/json_output.h"
 #include "core/base/minmax.h"
 #include "core/base/must.h"
 
@@ -208,14 +208,15 @@ static void extend_csv(const struct metric *cells, uint32_t count, struct buffer
 	free(text);
 }
 
-/* `json` is empty, or an object without its closing brace. */
+/* `json` is empty, or an object without its closing brace. Jansson cannot write the object, because
+ * a metric that is not a string is JSON already, with the digits that its job wrote. */
 static void add_member(struct buffer *json, struct bytes name, struct metric metric)
 {
 	buffer_must_append(json, json->len == 0 ? BYTES("{") : BYTES(","));
-	must_ok(json_append_string(json, name));
+	must_ok(json_write(json, json_from_bytes(name)));
 	buffer_must_append(json, BYTES(":"));
 	if (metric.kind == METRIC_TEXT)
-		must_ok(json_append_string(json, metric.text));
+		must_ok(json_write(json, json_from_bytes(metric.text)));
 	else
 		buffer_must_append(json,
 				   metric.kind == METRIC_ABSENT ? BYTES("null") : metric.text);

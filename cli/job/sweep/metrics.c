@@ -8,7 +8,7 @@
 #include "cli/job/sweep/results_index.h"
 #include "core/base/bytes_ops.h"
 #include "core/base/id_map.h"
-#include "core/base/json_escape.h"
+#include "core/base/json_output.h"
 #include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "core/base/text.h"
@@ -212,7 +212,7 @@ static bool copy_scalar(struct bytes *rest, bool is_key, struct buffer *out)
 	if (!(is_key ? take_string(rest, &text) : take_scalar(rest, &kind, &text)))
 		return false;
 	if (kind == METRIC_TEXT)
-		must_ok(json_append_string(out, buffer_bytes(&text)));
+		must_ok(json_write(out, json_from_bytes(buffer_bytes(&text))));
 	else
 		buffer_must_append(out, buffer_bytes(&text));
 	return true;

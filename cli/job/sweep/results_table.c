@@ -5,7 +5,7 @@
 
 #include "cli/format/csv.h"
 #include "core/base/bytes_ops.h"
-#include "core/base/json_escape.h"
+#include "core/base/json_output.h"
 #include "core/base/must.h"
 #include "sched/shared/api/column_reader.h"
 #include "sched/shared/api/job_columns.h"
@@ -108,41 +108,33 @@ static bool is_numeric(enum own_column column, struct bytes text)
 	return *end == '\0';
 }
 
-static void begin_member(struct buffer *out, struct bytes name)
+static void add_own_member(json_t *row, enum own_column column, struct bytes text)
 {
-	buffer_must_append(out, out->len == 0 ? BYTES("{") : BYTES(","));
-	must_ok(json_append_string(out, name));
-	buffer_must_append(out, BYTES(":"));
-}
-
-static void write_own_member(struct buffer *out, enum own_column column, struct bytes text)
-{
-	begin_member(out, bytes_str(own_names[column]));
 	if (text.len == 0)
-		buffer_must_append(out, BYTES("null"));
+		json_add_member(row, own_names[column], json_null());
 	else if (is_numeric(column, text))
-		buffer_must_append(out, text);
+		json_add_member(row, own_names[column], json_from_digits(text));
 	else
-		must_ok(json_append_string(out, text));
+		json_add_member(row, own_names[column], json_from_bytes(text));
 }
 
 /* From the text of the cells, so that an older record gives the same. */
 static void write_json(const struct bytes *cells, const struct columns *names, bool has_inputs,
 		       struct buffer *out)
 {
-	buffer_clear(out);
+	json_t *row = json_object();
+
 	for (enum own_column i = 0; i < INPUTS_POSITION; i++)
-		write_own_member(out, i, cells[i]);
-	for (uint32_t i = 0; i < names->count; i++) {
-		begin_member(out, names->names[i]);
-		if (has_inputs)
-			must_ok(json_append_string(out, cells[INPUTS_POSITION + i]));
-		else
-			buffer_must_append(out, BYTES("null"));
-	}
+		add_own_member(row, i, cells[i]);
+	for (uint32_t i = 0; i < names->count; i++)
+		json_add_member_bytes(row, names->names[i],
+				      has_inputs ? json_from_bytes(cells[INPUTS_POSITION + i])
+						 : json_null());
 	for (enum own_column i = INPUTS_POSITION; i < OWN_COUNT; i++)
-		write_own_member(out, i, cells[position_of(i, names->count)]);
-	buffer_must_append(out, BYTES("}\n"));
+		add_own_member(row, i, cells[position_of(i, names->count)]);
+	buffer_clear(out);
+	must_ok(json_write(out, row));
+	buffer_must_append(out, BYTES("\n"));
 }
 
 static void write_lines(const struct listing_cell own[OWN_COUNT], const struct columns *inputs,
@@ -328,16 +320,25 @@ enum err results_table_append_header(struct result_lines *tables, struct bytes h
 	return append_extended(&tables->csv, header, "\r\n", ",\"" VERSION_COLUMN "\"\r\n");
 }
 
+/* The stored line is extended and not parsed, because Jansson would change its numbers' digits. */
+static enum err append_json_row(struct buffer *out, struct bytes line, const char *version)
+{
+	AUTO_BUFFER end = BUFFER_INIT(SIZE_MAX);
+
+	must_ok(json_write(&end, json_pack("{s:s?}", VERSION_COLUMN, version[0] ? version : NULL)));
+	end.data[0] = ','; /* in place of the opening brace */
+	buffer_must_append(&end, BYTES("\n\0"));
+	return append_extended(out, line, "}\n", (const char *)end.data);
+}
+
 enum err results_table_append_row(struct result_lines *tables, const struct results_entry *entry)
 {
 	const struct version_text version = result_origin_version(&entry->origin);
-	char csv[64] = ",\r\n", json[64] = ",\"" VERSION_COLUMN "\":null}\n";
+	char csv[64] = ",\r\n";
 
-	if (version.s[0]) {
+	if (version.s[0])
 		snprintf(csv, sizeof(csv), ",\"%s\"\r\n", version.s);
-		snprintf(json, sizeof(json), ",\"" VERSION_COLUMN "\":\"%s\"}\n", version.s);
-	}
 	const enum err err = append_extended(&tables->csv, entry->line, "\r\n", csv);
 
-	return err == OK ? append_extended(&tables->json, entry->exact_line, "}\n", json) : err;
+	return err == OK ? append_json_row(&tables->json, entry->exact_line, version.s) : err;
 }

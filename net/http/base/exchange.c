@@ -162,6 +162,7 @@ void exchange_respond_json(struct exchange *x, unsigned status, json_t *value)
 
 	json_decref(value);
 	if (!text) {
+		/* A constant, because Jansson may be out of memory. */
 		exchange_respond(x, 500, "application/json",
 				 BYTES("{\"error\":{\"code\":\"internal\","
 				       "\"message\":\"cannot encode the response\"}}\n"));

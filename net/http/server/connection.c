@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "core/base/bytes_ops.h"
+#include "core/base/json_output.h"
 #include "core/base/must.h"
 #include "net/http/base/limits.h"
 #include "net/os/sockaddr.h"
@@ -69,14 +70,15 @@ static gnutls_session_t tls_session(const struct connection *c)
 void connection_send_error(struct connection *c, unsigned status, const char *code,
 			   const char *message)
 {
-	char body[256], response[512];
+	AUTO_BUFFER body = BUFFER_INIT(256);
+	char response[512];
 
-	snprintf(body, sizeof body, "{\"error\":{\"code\":\"%s\",\"message\":\"%s\"}}\n", code,
-		 message);
+	must_ok(json_write(&body,
+			   json_pack("{s:{s:s, s:s}}", "error", "code", code, "message", message)));
 	snprintf(response, sizeof response,
 		 "HTTP/1.1 %u %s\r\nConnection: close\r\nContent-Type: "
-		 "application/json\r\nContent-Length: %zu\r\n\r\n%s",
-		 status, MHD_get_reason_phrase_for(status), strlen(body), body);
+		 "application/json\r\nContent-Length: %zu\r\n\r\n%.*s\n",
+		 status, MHD_get_reason_phrase_for(status), body.len + 1, BYTES_ARG(body));
 	if (c->mhd && !c->owner->is_local)
 		(void)gnutls_record_send(tls_session(c), response, strlen(response));
 	else

@@ -4,11 +4,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "core/base/json_output.h"
 #include "core/base/must.h"
 #include "core/config/database_config.h"
 #include "sched/store/etcd/request.h"
 #include "sched/store/http_database/adapter.h"
-#include "sched/store/http_database/json_body.h"
 
 #define LOGIN_TIMEOUT_MS 3000u
 /* The least time that a member gets before the next one is tried: etcd's election timeout. */
@@ -222,9 +222,9 @@ static void send_login(struct etcd *etcd)
 	struct url_builder body;
 
 	url_init(&body);
-	json_body_string(&body, "{\"name\":", bytes_str(etcd->config->etcd_user));
-	json_body_string(&body, ",\"password\":", bytes_str(etcd->config->etcd_password));
-	url_add(&body, "}");
+	url_add_json(&body,
+		     json_pack("{s:o, s:o}", "name", json_from_string(etcd->config->etcd_user),
+			       "password", json_from_string(etcd->config->etcd_password)));
 	request.body = buffer_bytes(&body.text);
 	request.format = FETCH_JSON;
 	address_request(etcd, "/v3/auth/authenticate", &request);

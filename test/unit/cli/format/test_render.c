@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "cli/format/render.h"
+#include "cli/format/render_json.h"
 
 static void shown_as(struct bytes text, const char *json)
 {
@@ -25,7 +26,7 @@ static void shown_as(struct bytes text, const char *json)
 
 	stdout = open_memstream(&got, &len);
 	assert_non_null(stdout);
-	render_json_row(&g, 0);
+	render_json_value(render_json_row(&g, 0), stdout);
 	fclose(stdout);
 	stdout = terminal;
 	assert_string_equal(got, json);
@@ -37,8 +38,8 @@ static void json_is_whole_whatever_a_command_writes(void **state)
 	(void)state;
 	shown_as(BYTES("\xff"
 		       "a\xe2\x82"),
-		 "{\"out\":\"\\ufffda\\ufffd\\ufffd\"}");
-	shown_as(BYTES("a\0b\n"), "{\"out\":\"a\\u0000b\\u000a\"}");
+		 "{\"out\":\"\ufffda\ufffd\ufffd\"}");
+	shown_as(BYTES("a\0b\n"), "{\"out\":\"a\\u0000b\\n\"}");
 	shown_as(BYTES("\"\\"), "{\"out\":\"\\\"\\\\\"}");
 	shown_as(BYTES("gr\xc3\xbc\xc3\x9f"), "{\"out\":\"gr\xc3\xbc\xc3\x9f\"}");
 	shown_as(BYTES(""), "{\"out\":\"\"}");
