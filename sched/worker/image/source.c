@@ -4,13 +4,13 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <glob.h>
-#include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <unistd.h>
 
+#include "core/base/json_output.h"
 #include "core/base/must.h"
 #include "core/base/text.h"
 #include "core/os/fd.h"
@@ -103,16 +103,14 @@ static bool write_login(const struct source *source, struct bytes login, struct 
 	if (!memchr(login.data, ':', login.len))
 		return pull_fail(error,
 				 "the login is neither USER:PASSWORD nor Docker's config.json");
-	const size_t size = sodium_base64_encoded_len(login.len, sodium_base64_VARIANT_ORIGINAL);
-	const struct bytes host = source_registry(source);
-	char *encoded = must_malloc(size);
+	AUTO_BUFFER text = BUFFER_INIT(SIZE_MAX);
+	json_t *auths = json_object();
 
-	sodium_bin2base64(encoded, size, login.data, login.len, sodium_base64_VARIANT_ORIGINAL);
-	const bool ok = dprintf(source->fd, "{\"auths\": {\"%.*s\": {\"auth\": \"%s\"}}}",
-				BYTES_ARG(host), encoded) > 0;
-
-	free(encoded);
-	return ok || pull_fail_errno(error, "pass on the login");
+	json_add_member_bytes(auths, source_registry(source),
+			      json_pack("{s:o}", "auth", json_encode_base64(login)));
+	must_ok(json_write(&text, json_pack("{s:o}", "auths", auths)));
+	return fd_write_all(source->fd, buffer_bytes(&text)) ||
+	       pull_fail_errno(error, "pass on the login");
 }
 
 /* skopeo always gets a file, so that it searches for no other. */
