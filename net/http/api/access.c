@@ -187,12 +187,12 @@ static void on_user_removed(struct api_call *call, struct bytes body)
 		const struct removal_text text = removal_item_text(&item);
 
 		json_array_append_new(items, json_pack("{s:s,s:o,s:s,s:o}", "kind", text.kind,
-						       "name", value_from_string(item.name),
+						       "name", json_from_string(item.name),
 						       "outcome", text.outcome, "message",
-						       value_from_string(text.message)));
+						       json_from_string(text.message)));
 	}
 	api_respond(call, json_pack("{s:o,s:o?}", "items", items, "warning",
-				    removal.note[0] ? value_from_string(removal.note) : NULL));
+				    removal.note[0] ? json_from_string(removal.note) : NULL));
 }
 
 static void remove_user(struct api_call *call)

@@ -120,7 +120,7 @@ bool api_fail(struct api_call *call, unsigned status, const char *field, const c
 	if (is_final)
 		api_stream_event(call, "failure", NULL,
 				 json_pack("{s:{s:s,s:o}}", "error", "code", error_code(status),
-					   "message", value_from_string(message)));
+					   "message", json_from_string(message)));
 	exchange_stream_end(call->x, is_final);
 	return false;
 }

@@ -85,8 +85,8 @@ static void on_change(struct api_call *call, struct bytes body)
 	if (err != OK)
 		api_fail_bad_response(call);
 	else
-		api_respond(call, json_pack("{s:o,s:o,s:o}", "from", value_from_string(change.from),
-					    "to", value_from_string(change.to), "took_ms",
+		api_respond(call, json_pack("{s:o,s:o,s:o}", "from", json_from_string(change.from),
+					    "to", json_from_string(change.to), "took_ms",
 					    value_from_u64(change.took_ms)));
 }
 

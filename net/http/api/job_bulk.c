@@ -84,7 +84,7 @@ static void add_outcome(struct api_call *call, const char *job, const struct rpc
 		json_array_append_new(json_object_get(call->result, "refused"),
 				      json_pack("{s:s,s:s,s:o}", "id", job, "code",
 						api_error_code(response), "message",
-						value_from_bytes(response->error)));
+						json_from_bytes(response->error)));
 	}
 }
 

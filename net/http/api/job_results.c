@@ -69,8 +69,8 @@ static void append_warning(struct results_call *r, const struct result_loss *los
 {
 	json_array_append_new(r->warnings,
 			      json_pack("{s:s,s:o,s:o,s:b}", "kind", loss_kind_name(loss->kind),
-					"path", value_from_string(loss->path), "message",
-					value_from_string(loss->message), "incomplete",
+					"path", json_from_string(loss->path), "message",
+					json_from_string(loss->message), "incomplete",
 					loss_kind_is_failure(loss->kind)));
 }
 

@@ -190,11 +190,11 @@ json_t *jobs_status_source(const struct job_status *status)
 		ended ? json_boolean(succeeded) : NULL, "id", id_text(status->job).s, "state",
 		job_state_name(status->state), "ended", ended, "exit_code",
 		has_code ? status->exit_code : -1, "signal", status->signal ? status->signal : -1,
-		"reason", value_from_string(status->reason), "worker",
-		value_from_string(status->worker_name), "unreachable", status->unknown, "attempt",
+		"reason", json_from_string(status->reason), "worker",
+		json_from_string(status->worker_name), "unreachable", status->unknown, "attempt",
 		value_from_u64(status->attempt), "step", value_from_u64(status->step + 1),
 		"step_count", value_from_u64(status->step_count), "failure",
-		value_from_string(job_status_failure(status).s));
+		json_from_string(job_status_failure(status).s));
 }
 
 struct waiter {

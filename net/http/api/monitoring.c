@@ -82,7 +82,7 @@ static void add_target(struct api_call *call, const json_t *member)
 		json_pack("{s:s,s:s,s:s,s:s,s:s,s:s}", "__scheme__", "https", "__param_node", id,
 			  "node_id", id, "role", role, "instance", value_string(member, "name"),
 			  "zone", value_string(member, "zone"));
-	json_t *host = value_from_string(exchange_header(call->x, "Host"));
+	json_t *host = json_from_string(exchange_header(call->x, "Host"));
 
 	json_array_append_new(call->result,
 			      json_pack("{s:[o],s:o}", "targets", host, "labels", labels));

@@ -105,7 +105,7 @@ static void send_data(const struct output_writer *writer, uint32_t stream, uint6
 {
 	if (data.len == 0)
 		return;
-	json_t *text = value_from_bytes(data);
+	json_t *text = json_from_bytes(data);
 	const bool is_exact = json_string_length(text) == data.len; /* a replacement is longer */
 
 	send_event(writer, "output", stream, data.len,
@@ -152,7 +152,7 @@ void output_writer_attempt(struct output_writer *writer, const char *step_name)
 {
 	if (writer->call->operation->events)
 		send_event(writer, "attempt", STREAM_COUNT, 0,
-			   json_pack("{s:o}", "name", value_from_string(step_name)));
+			   json_pack("{s:o}", "name", json_from_string(step_name)));
 }
 
 static void send_gap(struct output_writer *writer, uint32_t stream, uint64_t bytes,
@@ -164,7 +164,7 @@ static void send_gap(struct output_writer *writer, uint32_t stream, uint64_t byt
 	send_event(writer, "gap", stream, bytes,
 		   json_pack("{s:s*,s:o*,s:o,s:b}", "stream", stream_names[stream], "bytes",
 			     bytes ? value_from_u64(bytes) : NULL, "reason",
-			     value_from_bytes(reason), "trimmed", is_trimmed));
+			     json_from_bytes(reason), "trimmed", is_trimmed));
 }
 
 void output_writer_gap(struct output_writer *writer, uint32_t stream, uint64_t bytes,

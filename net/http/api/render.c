@@ -31,7 +31,7 @@ static json_t *pairs_to_map(const json_t *pairs, enum api_type type)
 		json_object_set_new(map, name,
 				    type == API_COUNT_MAP
 					    ? parse_count(pair + strlen(pair) - value.len)
-					    : value_from_bytes(value));
+					    : json_from_bytes(value));
 		free(name);
 	}
 	return map;
@@ -106,7 +106,7 @@ static json_t *cell_value(struct listing_cell cell)
 	case CELL_TIME:
 	case CELL_DATE:
 	case CELL_DECIMAL:
-		return value_from_bytes(listing_cell_format(cell, &storage).text);
+		return json_from_bytes(listing_cell_format(cell, &storage).text);
 	case CELL_DURATION:
 		return value_from_u64(cell.number / 1000);
 	case CELL_U64:
@@ -190,5 +190,5 @@ json_t *api_listing_cursor(struct bytes listing)
 
 	if (listing_cursor_init(listing, &reader) != OK || reader.next.len == 0)
 		return NULL;
-	return value_from_bytes(reader.next);
+	return json_from_bytes(reader.next);
 }

@@ -90,9 +90,9 @@ static json_t *parameter_source(const struct parameter *parameter)
 {
 	return json_pack("{s:s,s:s,s:b,s:o,s:o,s:o}", "name", parameter->name, "type",
 			 parameter_types[parameter->type], "required", !parameter->has_default,
-			 "default", value_from_bytes(parameter->default_value), "allowed",
+			 "default", json_from_bytes(parameter->default_value), "allowed",
 			 value_from_comma_list(parameter->allowed), "help",
-			 value_from_bytes(parameter->help));
+			 json_from_bytes(parameter->help));
 }
 
 static void describe_file(struct bytes text, json_t *source)
@@ -123,8 +123,8 @@ static void on_service(struct api_call *call, struct bytes body)
 	}
 	json_t *source = json_pack(
 		"{s:s,s:s,s:o,s:o,s:o}", "name", call->name, "updated_at",
-		text_time(service.updated_us).s, "user", value_from_string(service.owner), "uid",
-		value_from_u64(service.uid), "file", value_from_bytes(service.text));
+		text_time(service.updated_us).s, "user", json_from_string(service.owner), "uid",
+		value_from_u64(service.uid), "file", json_from_bytes(service.text));
 
 	describe_file(service.text, source);
 	api_respond(call, source);

@@ -35,7 +35,7 @@ static void on_replica(struct exchange *x, uint32_t index, const struct rpc_resp
 					      api_listing_source(response->body, &replica_schema)));
 	else
 		json_object_set_new(json_array_get(call->result, index), "error",
-				    value_from_bytes(response->error));
+				    json_from_bytes(response->error));
 	if (--*pending == 0)
 		respond_with_replicas(x);
 }
@@ -117,7 +117,7 @@ static void on_recovery(struct api_call *call, struct bytes body)
 		api_respond(call,
 			    json_pack("{s:b,s:o*,s:o}", "executed", executed, "confirm",
 				      executed ? NULL : json_sprintf("%" PRIu64, response.digest),
-				      "description", value_from_bytes(response.text)));
+				      "description", json_from_bytes(response.text)));
 }
 
 static void recover(struct api_call *call)

@@ -43,7 +43,7 @@ static void on_submitted(struct api_call *call, struct bytes body)
 	json_t *warnings = extras->warnings ? json_incref(extras->warnings) : json_array();
 
 	if (response.warning[0])
-		json_array_append_new(warnings, value_from_string(response.warning));
+		json_array_append_new(warnings, json_from_string(response.warning));
 	api_respond(call,
 		    json_pack("{s:s,s:o}", "id", id_text(response.job).s, "warnings", warnings));
 }

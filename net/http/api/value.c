@@ -12,28 +12,6 @@
 #include "core/base/text.h"
 #include "core/base/text_value.h"
 
-json_t *value_from_bytes(struct bytes text)
-{
-	json_t *value = json_stringn(text.len ? (const char *)text.data : "", text.len);
-	AUTO_BUFFER valid = BUFFER_INIT(3 * text.len);
-
-	if (value)
-		return value;
-	for (size_t i = 0; i < text.len;) {
-		uint32_t code_point;
-		size_t len = text_decode_utf8(bytes_of(text.data + i, text.len - i), &code_point);
-		buffer_must_append(&valid,
-				   len ? bytes_of(text.data + i, len) : BYTES("\xef\xbf\xbd"));
-		i += len ? len : 1;
-	}
-	return json_stringn((const char *)valid.data, valid.len);
-}
-
-json_t *value_from_string(const char *text)
-{
-	return value_from_bytes(bytes_str(text));
-}
-
 json_t *value_from_u64(uint64_t number)
 {
 	return json_integer(number > INT64_MAX ? INT64_MAX : (json_int_t)number);
@@ -45,14 +23,14 @@ json_t *value_from_comma_list(struct bytes text)
 
 	while (text.len > 0)
 		json_array_append_new(items,
-				      value_from_bytes(text_trim(bytes_split(text, ',', &text))));
+				      json_from_bytes(text_trim(bytes_split(text, ',', &text))));
 	return items;
 }
 
 void value_append_lines(json_t *array, struct bytes text)
 {
 	while (text.len > 0)
-		json_array_append_new(array, value_from_bytes(bytes_split(text, '\n', &text)));
+		json_array_append_new(array, json_from_bytes(bytes_split(text, '\n', &text)));
 }
 
 bool value_has(const json_t *object, const char *key)

@@ -5,10 +5,9 @@
 
 #include "core/base/bytes.h"
 #include "core/base/id.h"
+#include "core/base/json_output.h"
 
-/* These return a new reference. Invalid UTF-8 becomes U+FFFD. */
-json_t *value_from_bytes(struct bytes text);
-json_t *value_from_string(const char *text);
+/* These return a new reference. A number above INT64_MAX becomes INT64_MAX. */
 json_t *value_from_u64(uint64_t number);
 /* Split `a, b` into an array of strings. */
 json_t *value_from_comma_list(struct bytes text);

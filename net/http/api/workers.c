@@ -151,7 +151,7 @@ static void count_unfetched_results(struct api_call *call)
 
 static void respond_with_worker(struct api_call *call, const struct worker_admin_response *worker)
 {
-	call->result = json_pack("{s:o,s:o,s:b}", "name", value_from_string(worker->name), "jobs",
+	call->result = json_pack("{s:o,s:o,s:b}", "name", json_from_string(worker->name), "jobs",
 				 value_from_u64(worker->job_count), "draining", worker->draining);
 	if (value_bytes(call->input, "reason").len > 0)
 		json_object_set_new(call->result, "reason_stored",
@@ -169,8 +169,8 @@ static bool on_query_failure(struct api_call *call, const struct rpc_response *r
 
 	if (response->kind != RPC_ERROR_NOT_FOUND)
 		return false;
-	json_t *result = json_pack("{s:o,s:i,s:b}", "name", value_from_string(call->name), "jobs",
-				   0, "draining", is_drain);
+	json_t *result = json_pack("{s:o,s:i,s:b}", "name", json_from_string(call->name), "jobs", 0,
+				   "draining", is_drain);
 
 	if (value_bytes(call->input, "reason").len > 0)
 		json_object_set_new(result, "reason_stored", json_true());
