@@ -268,8 +268,7 @@ void render_table(const struct table *table, enum output_format format, bool ver
 		render_json_part(table, 0, true);
 		break;
 	case FORMAT_JSONL:
-		for (uint32_t row = 0; row < table->row_count; row++)
-			render_json_line(render_json_row(table, row), stdout);
+		render_json_lines(table);
 		break;
 	case FORMAT_NAME:
 		for (uint32_t row = 0; row < table->row_count && table->column_count; row++) {

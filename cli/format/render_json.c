@@ -61,35 +61,82 @@ static json_t *cell_to_json(struct listing_cell cell)
 }
 
 /* The column `LAST HEARD` becomes the key "last_heard". */
-static struct bytes format_key(struct bytes name, struct buffer *key)
+static const char *format_key(struct bytes name, struct buffer *storage)
 {
-	buffer_clear(key);
-	buffer_must_append(key, name);
-	for (size_t i = 0; i < key->len; i++) {
-		if (key->data[i] == ' ')
-			key->data[i] = '_';
-		else if (key->data[i] >= 'A' && key->data[i] <= 'Z')
-			key->data[i] += 'a' - 'A';
+	json_auto_t *valid_name = json_from_bytes(name);
+
+	buffer_clear(storage);
+	for (const char *c = json_string_value(valid_name); *c; c++) {
+		const char letter = (char)(*c == ' ' ? '_' : *c >= 'A' && *c <= 'Z' ? *c + 32 : *c);
+
+		buffer_must_append(storage, bytes_of(&letter, 1));
 	}
-	return buffer_bytes(key);
+	buffer_must_append(storage, bytes_of("", 1));
+	return (const char *)storage->data;
+}
+
+/* One object serves all rows of a table, and only its values change. Adding the keys anew for each
+ * row would make a long listing a third slower. */
+struct row_object {
+	json_t *object;
+	void *members
+		[LISTING_COLUMNS_MAX]; /* Jansson's iterators; NULL for a column that is left out */
+	void *label_map;
+	uint32_t labels_column;
+};
+
+static void row_object_init(struct row_object *out, const struct table *table)
+{
+	AUTO_BUFFER key = BUFFER_INIT(SIZE_MAX);
+
+	*out = (struct row_object){
+		.object = json_object(),
+		.labels_column = table_find_column(table, member_columns[MEMBER_LABELS_TEXT].name)};
+	for (uint32_t i = 0; i < table->column_count; i++) {
+		if (table->client_only[i])
+			continue;
+		json_add_member(out->object, format_key(table->names[i], &key), json_null());
+		if (i == out->labels_column)
+			json_add_member(out->object, "label_map", json_null());
+	}
+	for (uint32_t i = 0; i < table->column_count; i++) {
+		if (table->client_only[i])
+			continue;
+		out->members[i] =
+			json_object_iter_at(out->object, format_key(table->names[i], &key));
+		if (i == out->labels_column)
+			out->label_map = json_object_iter_at(out->object, "label_map");
+	}
+}
+
+static void set_member(json_t *object, void *member, json_t *value)
+{
+	const int status = json_object_iter_set_new(object, member, value);
+
+	must(status == 0);
+}
+
+/* Returns a new reference. */
+static json_t *row_object_fill(struct row_object *out, const struct table *table, uint32_t row)
+{
+	for (uint32_t i = 0; i < table->column_count; i++)
+		if (out->members[i])
+			set_member(out->object, out->members[i],
+				   cell_to_json(*table_cell(table, row, i)));
+	if (out->label_map)
+		set_member(out->object, out->label_map,
+			   render_json_labels(table_cell(table, row, out->labels_column)->text));
+	return json_incref(out->object);
 }
 
 json_t *render_json_row(const struct table *table, uint32_t row)
 {
-	const struct bytes labels_column = bytes_str(member_columns[MEMBER_LABELS_TEXT].name);
-	AUTO_BUFFER key = BUFFER_INIT(SIZE_MAX);
-	json_t *object = json_object();
+	struct row_object rows;
 
-	for (uint32_t i = 0; i < table->column_count; i++) {
-		const struct listing_cell *cell = table_cell(table, row, i);
+	row_object_init(&rows, table);
+	json_t *object = row_object_fill(&rows, table, row);
 
-		if (table->client_only[i])
-			continue;
-		json_add_member_bytes(object, format_key(table->names[i], &key),
-				      cell_to_json(*cell));
-		if (bytes_equal(table->names[i], labels_column))
-			json_add_member(object, "label_map", render_json_labels(cell->text));
-	}
+	json_decref(rows.object);
 	return object;
 }
 
@@ -128,10 +175,24 @@ void render_json_end_array(uint32_t printed)
 
 void render_json_part(const struct table *table, uint32_t printed, bool is_last)
 {
+	struct row_object rows;
+
+	row_object_init(&rows, table);
 	for (uint32_t row = 0; row < table->row_count; row++) {
 		render_json_begin_item(printed + row);
-		render_json_value(render_json_row(table, row), stdout);
+		render_json_value(row_object_fill(&rows, table, row), stdout);
 	}
+	json_decref(rows.object);
 	if (is_last)
 		render_json_end_array(printed + table->row_count);
+}
+
+void render_json_lines(const struct table *table)
+{
+	struct row_object rows;
+
+	row_object_init(&rows, table);
+	for (uint32_t row = 0; row < table->row_count; row++)
+		render_json_line(row_object_fill(&rows, table, row), stdout);
+	json_decref(rows.object);
 }

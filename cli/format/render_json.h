@@ -19,6 +19,8 @@ json_t *render_json_time_or_null(uint64_t wall_us);
 /* Print without a newline, and with one. */
 void render_json_value(json_t *value, FILE *out);
 void render_json_line(json_t *value, FILE *out);
+/* Print each row on a line of stdout. */
+void render_json_lines(const struct table *table);
 /* Print on stdout an object that has only a job's ID, without a newline. */
 void render_json_id(struct id job);
 

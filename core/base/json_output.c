@@ -94,20 +94,6 @@ void json_add_item(json_t *array, json_t *value)
 	must(status == 0);
 }
 
-struct sink {
-	struct buffer *out;
-	enum err err; /* the first; Jansson ignores an error within a key */
-};
-
-static int append_piece(const char *piece, size_t len, void *context)
-{
-	struct sink *sink = context;
-
-	if (sink->err == OK)
-		sink->err = buffer_append(sink->out, bytes_of(piece, len));
-	return sink->err == OK ? 0 : -1;
-}
-
 /* If `rest` starts with a wrapped number, take it and return its digits. */
 static bool take_wrapped_number(struct bytes *rest, struct bytes *digits)
 {
@@ -126,13 +112,11 @@ static bool take_wrapped_number(struct bytes *rest, struct bytes *digits)
 	return true;
 }
 
-/* Rewrite `out` in place, from `start` on. */
-static void unwrap_numbers(struct buffer *out, size_t start)
+static enum err append_unwrapped(struct buffer *out, struct bytes rest)
 {
-	struct bytes rest = bytes_of(out->data + start, out->len - start);
+	enum err err = OK;
 
-	out->len = start;
-	while (rest.len > 0) {
+	while (err == OK && rest.len > 0) {
 		struct bytes piece;
 
 		if (!take_wrapped_number(&rest, &piece)) {
@@ -141,22 +125,19 @@ static void unwrap_numbers(struct buffer *out, size_t start)
 			piece = bytes_of(rest.data, next ? (size_t)(next - rest.data) : rest.len);
 			rest = bytes_of(rest.data + piece.len, rest.len - piece.len);
 		}
-		memmove(out->data + out->len, piece.data, piece.len);
-		out->len += piece.len;
+		err = buffer_append(out, piece);
 	}
+	return err;
 }
 
 enum err json_write(struct buffer *out, json_t *value)
 {
-	struct sink sink = {.out = out};
-	const size_t start = out->len;
-	const int status =
-		json_dump_callback(value, append_piece, &sink, JSON_COMPACT | JSON_ENCODE_ANY);
+	char *text = json_dumps(value, JSON_COMPACT | JSON_ENCODE_ANY);
 
+	must(text);
 	json_decref(value);
-	if (sink.err != OK)
-		return sink.err;
-	must(status == 0);
-	unwrap_numbers(out, start);
-	return OK;
+	const enum err err = append_unwrapped(out, bytes_str(text));
+
+	free(text);
+	return err;
 }
