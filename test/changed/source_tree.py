@@ -51,7 +51,10 @@ class SourceTree:
 
     def unit_tests_beside(self, path: str) -> set[str]:
         """The unit tests of the file's folder, or else of the nearest folder above it that has any."""
-        path = re.sub(r"^sched/(shared|files|worker)/(?=\w+/)", "sched/", path)  # their tests have no such level
+        # The tests of sched/worker/keeper and its like are one level higher.
+        part = re.match(r"sched/(?:shared|files|worker)/(\w+/)", path)
+        if part and any(test.startswith(f"test/unit/sched/{part[1]}") for test in self.unit_tests):
+            path = "sched/" + path[part.start(1):]
         folder = dirname("test/unit/" + path.removeprefix("test/unit/"))
         while folder != "test/unit":
             found = {test for test in self.unit_tests if dirname(test) == folder}
