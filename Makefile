@@ -33,9 +33,9 @@ PKG_LIBS   += -lcsv
 # Before glibc 2.34, these are libraries of their own.
 PKG_LIBS   += -lpthread -ldl -lresolv -lrt -lutil
 # Only witan-fetch and the tests of its response parsers link these; the agent never does.
-READER_LIBS := -lexpat -lcsv
+READER_LIBS := -lexpat
 # Likewise for witan-http.
-HTTP_LIBS := -lmicrohttpd -lgnutls -lhogweed -lgmp -lcsv
+HTTP_LIBS := -lmicrohttpd -lgnutls -lhogweed -lgmp
 CURL_LIBS  := -lcurl
 IMAGE_LIBS := -lyaml
 PACK_LIBS  := -lzstd
