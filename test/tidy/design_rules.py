@@ -32,6 +32,43 @@ WORDING = {
     "sched/director/rpc/explain.c": {'text_has_prefix(reason, "waits ")', 'strstr(job->reason, "stopped: ")'},
 }
 
+WORKER_TABLE = "model/worker_table"
+REGISTRY = "control/workers/worker_registry.c"
+# The file in sched/director that assigns each part of struct worker_entry. The worker table assigns the others.
+WORKER_WRITERS = {
+    "control/access/key_rotation.c": {"saved_bundle"},
+    "control/queue/assign.c": {"planned"},
+    "control/queue/gangs.c": {"gang_wait_us"},
+    "control/results/holders.c": {"has_sole_files"},
+    "control/results/packing_pauses.c": {"packing_pause_end_us"},
+    "control/results/result_copies.c": {"sole_results"},
+    "control/results/result_moves.c": {"move_round"},
+    "control/results/result_quota.c": {"spool"},
+    "control/role/failover.c": {"role_is_held"},
+    "control/workers/attach.c": {"attach"},
+    "control/workers/lease_extension.c": {"extension", "extension_ms", "extends_own_for_outage"},
+    "control/workers/lease_history.c": {"last_grant"},
+    "control/workers/leases.c": {"own_leases"},
+    "control/workers/outage_grace.c": {"grace_horizon_us"},
+    "control/workers/preassign.c": {"preassign_progress_us"},
+    "control/workers/reboots.c": {"reboot"},
+    "control/workers/slot_limits.c": {"slot_limit"},
+    "control/workers/worker_expiry.c": {"absence", "expiry"},
+    REGISTRY: {"admin", "is_working_scheduler", "machine_boot", "pending_writes", "registered", "registered_us"},
+    "model/attempt_state.c": {"preassigned"},
+    "model/job_links.c": {"pinned_jobs"},
+    "model/job_slots.c": {"allocations", "always_count", "jobs", "used_slots", "vacated_jobs"},
+    "placement/planner.c": {"holds"},
+    "rpc/workers.c": {"leave_round"},
+}
+# The second writers. The registry loads a worker's record, and clears its parts when the worker is removed.
+WORKER_SECOND_WRITERS = {
+    REGISTRY: {"absence", "extension", "extension_ms", "extends_own_for_outage", "reboot"},
+    f"{WORKER_TABLE}.c": {"allocations"},
+    "model/job_index.c": {"allocations"},
+    "rpc/reboots.c": {"reboot"},
+}
+
 
 def comparisons_of_messages(source: str) -> Iterator[str]:
     for call in COMPARISON.finditer(source):
@@ -84,10 +121,38 @@ def check_notices(sources: dict[str, str]) -> Iterator[str]:
             yield f"{path}: calls fail() with the code of success; use print_notice() or print_warning()"
 
 
+def assigned_worker_parts(source: str) -> set[str]:
+    """Find assignments, and the destinations of copies and list operations. Writes through a pointer are not seen."""
+    names = "|".join({"worker", *re.findall(r"struct worker_entry \*(\w+)", source)})
+    part = rf"(?:\b(?:{names})|\b(?:workers|table)(?:\.|->)entries\[\w+\])->(\w+)"
+    assignment = rf"{part}(?:\.\w+|\[[^]]*\])*\s*(?:[-+*/|&^]?=(?!=)|\+\+|--)"
+    destination = rf"(?:\+\+|--|\b(?:memcpy|memset|snprintf|LIST_INIT|LIST_INSERT_HEAD)\(&?)(?:\w+(?:->|\.))*?{part}"
+    return {*re.findall(assignment, source), *re.findall(destination, source)}
+
+
+def check_worker_writers(sources: dict[str, str]) -> Iterator[str]:
+    owners = {part: path for path, parts in WORKER_WRITERS.items() for part in parts}
+    header = sources[f"sched/director/{WORKER_TABLE}.h"]
+    definition = header.partition("\nstruct worker_entry {")[2].partition("\n};")[0]
+    members = set(re.findall(r"(\w+)(?:\[.*\])?[,;]", re.sub(r"/\*.*?\*/", "", definition, flags=re.DOTALL)))
+    for path, source in sources.items():
+        name = path.removeprefix("sched/director/")
+        if name == path:
+            continue
+        assigned = assigned_worker_parts(source) & members
+        shared = WORKER_SECOND_WRITERS.get(name, set())
+        for part in sorted(assigned - shared):
+            owner = owners.get(part, f"{WORKER_TABLE}.c")
+            if owner != name:
+                yield f"{path}: assigns a worker's `{part}`; call a function of {owner} instead"
+        for part in sorted((WORKER_WRITERS.get(name, set()) | shared) - assigned):
+            yield f"{path}: no longer assigns a worker's `{part}`, so remove it from the table of writers"
+
+
 def main() -> int:
     sources = {str(path): path.read_text() for folder in FOLDERS for path in sorted(Path(folder).rglob("*.[ch]"))}
     faults = [*check_messages(sources, WORDING), *check_module_state(sources), *check_module_table(sources),
-              *check_state_keys(sources), *check_notices(sources)]
+              *check_state_keys(sources), *check_notices(sources), *check_worker_writers(sources)]
     for fault in faults:
         print(fault, file=sys.stderr)
     return 1 if faults else 0

@@ -105,3 +105,8 @@ void attempt_state_forget_delivery(struct job_entry *entry)
 {
 	delivery_move(entry, DELIVERY_UNCONFIRMED);
 }
+
+void delivery_reset_worker(struct worker_entry *worker)
+{
+	worker->preassigned = 0;
+}

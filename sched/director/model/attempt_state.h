@@ -4,6 +4,7 @@
 #pragma once
 
 struct job;
+struct worker_entry;
 struct job_entry;
 
 enum delivery {
@@ -48,3 +49,5 @@ bool attempt_state_follow_record(struct job_entry *entry, const struct job *job)
 void attempt_state_release_slot(struct job_entry *entry);
 /* Another director may have sent the assignment since; the worker's inventory will show that. */
 void attempt_state_forget_delivery(struct job_entry *entry);
+/* Forget the pre-assigned jobs of a worker, once the index has freed them all. */
+void delivery_reset_worker(struct worker_entry *worker);

@@ -811,12 +811,9 @@ void job_index_load(struct job_index *index, const struct kv *map, uint32_t *unr
 	for (uint32_t i = 0; i < index->workers->count; i++) {
 		struct worker_entry *worker = index->workers->entries[i];
 
-		LIST_INIT(&worker->jobs);
-		worker->used_slots = 0;
-		worker->always_count = 0;
-		worker->vacated_jobs = 0;
-		worker->preassigned = 0;
-		LIST_INIT(&worker->pinned_jobs);
+		job_slots_reset_worker(worker);
+		delivery_reset_worker(worker);
+		job_links_reset_worker(worker);
 	}
 	for (uint32_t i = 0; i < index->workers->group_count; i++)
 		index->workers->groups[i]->active_jobs = 0;

@@ -248,3 +248,8 @@ void job_index_add_refuser(struct job_index *index, struct job_entry *entry, str
 	key.failed_worker = worker;
 	job_links_change_flow(index, entry, fair_queue_ref_flow(&index->fair_queue, &key));
 }
+
+void job_links_reset_worker(struct worker_entry *worker)
+{
+	LIST_INIT(&worker->pinned_jobs);
+}

@@ -19,3 +19,5 @@ void job_links_set_workers(struct job_index *index, struct job_entry *entry, str
 			   struct id pinned);
 /* Move the entry to a flow of the same group, and take over the caller's reference to that. */
 void job_links_change_flow(struct job_index *index, struct job_entry *entry, struct job_flow *flow);
+/* Forget the pinned jobs of a worker, once the index has freed them all. */
+void job_links_reset_worker(struct worker_entry *worker);

@@ -114,3 +114,11 @@ void job_slots_occupy(struct job_index *index, struct job_entry *entry)
 	worker_group_add_active(index->workers, entry->flow->job_class->group);
 	fair_queue_add_running(&index->fair_queue, entry->flow, job_entry_held_size(entry));
 }
+
+void job_slots_reset_worker(struct worker_entry *worker)
+{
+	LIST_INIT(&worker->jobs);
+	worker->used_slots = 0;
+	worker->always_count = 0;
+	worker->vacated_jobs = 0;
+}

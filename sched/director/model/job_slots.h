@@ -5,3 +5,5 @@
 
 void job_slots_release(struct job_index *index, struct job_entry *entry);
 void job_slots_occupy(struct job_index *index, struct job_entry *entry);
+/* Forget the jobs of a worker, once the index has freed them all. */
+void job_slots_reset_worker(struct worker_entry *worker);

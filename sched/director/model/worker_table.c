@@ -76,7 +76,7 @@ static void free_entry(struct worker_entry *worker)
 	free(worker->own_jobs_only);
 	free(worker->self_test_detail);
 	free(worker->keeper_problem);
-	free(worker->shortage);
+	free(worker->backoff.shortage);
 	free(worker->slot_limit);
 	free(worker);
 }
@@ -365,7 +365,7 @@ bool worker_table_supports_schema(const struct worker_table *table, uint32_t sch
 				? worker->is_worker && worker->member_state == MEMBER_ALIVE
 				: worker->registered;
 		const bool is_refused =
-			worker->was_refused_as_old || release_is_too_old(worker->version);
+			worker->attach.was_refused_as_old || release_is_too_old(worker->version);
 		const bool expected =
 			!worker_entry_is_attached(worker) && may_be_alive && !is_refused;
 
@@ -471,8 +471,7 @@ void worker_entry_attach(struct worker_entry *worker, const struct attach_reques
 		worker->unhealthy || attach->self_test.result == SELF_TEST_DEGRADED
 			? strdup(attach->self_test.detail)
 			: NULL;
-	free(worker->keeper_problem);
-	worker->keeper_problem = NULL;
+	worker_entry_set_keeper_problem(worker, NULL);
 	worker->short_attempts = 0;
 	worker->schema_version = attach->schema_version;
 	worker->last_contact_us = now_us;
@@ -619,8 +618,8 @@ static void describe_status(const struct worker_table *table, const struct worke
 			 "not responding to gossip: no new jobs until it does");
 	else if (table->schedulers_only && !worker->is_scheduler)
 		snprintf(out, WORKER_ENTRY_REASON_MAX, SCHEDULERS_ONLY_REASON);
-	else if (worker->shortage)
-		snprintf(out, WORKER_ENTRY_REASON_MAX, "%s", worker->shortage);
+	else if (worker->backoff.shortage)
+		snprintf(out, WORKER_ENTRY_REASON_MAX, "%s", worker->backoff.shortage);
 	else if (status == WORKER_STATUS_CONNECTED && worker->slot_limit)
 		snprintf(out, WORKER_ENTRY_REASON_MAX,
 			 "after a shortage of memory or disk, some jobs get only %u "
@@ -672,8 +671,9 @@ bool worker_entry_is_listed(const struct worker_entry *worker)
 
 static bool is_ready(const struct worker_entry *worker)
 {
-	return worker_entry_is_reconciled(worker) && !worker->backing_off && !worker->restarting &&
-	       !worker->pending_writes && worker->reboot.state != REBOOT_RESTARTING &&
+	return worker_entry_is_reconciled(worker) && !worker->backoff.is_active &&
+	       !worker->restarting && !worker->pending_writes &&
+	       worker->reboot.state != REBOOT_RESTARTING &&
 	       (!worker->has_node_info || worker->member_state == MEMBER_ALIVE);
 }
 
@@ -756,9 +756,9 @@ const char *worker_entry_reject_reason(const struct worker_table *table,
 		return "full";
 	if (worker->restarting)
 		return "restarting";
-	if (worker->shortage)
-		return worker->shortage;
-	return worker->backing_off ? "backing off after rejecting a job" : "not responding";
+	if (worker->backoff.shortage)
+		return worker->backoff.shortage;
+	return worker->backoff.is_active ? "backing off after rejecting a job" : "not responding";
 }
 
 void worker_entry_start_backoff(struct worker_entry *worker, const char *shortage, uint64_t now_us)
@@ -766,17 +766,17 @@ void worker_entry_start_backoff(struct worker_entry *worker, const char *shortag
 	uint32_t backoff_ms = DIRECTOR_RETRY_MS;
 	char text[WORKER_ENTRY_REASON_MAX];
 
-	if (worker->backing_off)
+	if (worker->backoff.is_active)
 		return; /* a rejection of an assignment that was already in flight */
 	if (shortage[0]) {
-		worker->backoff_ms =
-			backoff_next(worker->backoff_ms, DIRECTOR_RETRY_MS, WORKER_BACKOFF_MAX_MS);
-		backoff_ms = worker->backoff_ms;
+		worker->backoff.length_ms = backoff_next(worker->backoff.length_ms,
+							 DIRECTOR_RETRY_MS, WORKER_BACKOFF_MAX_MS);
+		backoff_ms = worker->backoff.length_ms;
 		snprintf(text, sizeof(text), "backing off (%s)", shortage);
-		worker->shortage = must_strdup(text);
+		worker->backoff.shortage = must_strdup(text);
 	}
-	worker->backing_off = true;
-	worker->backoff_until_us = now_us + backoff_ms * UINT64_C(1000);
+	worker->backoff.is_active = true;
+	worker->backoff.until_us = now_us + backoff_ms * UINT64_C(1000);
 }
 
 bool worker_entry_refuses_owner(const struct worker_entry *worker, const char *key)
@@ -798,16 +798,16 @@ void worker_entry_add_refused_owner(struct worker_entry *worker, const char *key
 
 void worker_entry_end_backoff(struct worker_entry *worker)
 {
-	worker->backing_off = false;
-	free(worker->shortage);
-	worker->shortage = NULL;
+	worker->backoff.is_active = false;
+	free(worker->backoff.shortage);
+	worker->backoff.shortage = NULL;
 }
 
 uint32_t worker_entry_load(const struct worker_entry *worker, uint32_t used_slots)
 {
 	uint32_t load = worker->slots ? used_slots * 1000 / worker->slots : 1000;
 
-	load = load > worker->load ? load : worker->load;
+	load = load > worker->samples.load ? load : worker->samples.load;
 	return load < 1000 ? load : 1000;
 }
 
@@ -845,12 +845,113 @@ void worker_entry_renew_grace(struct worker_entry *worker, uint64_t now_us)
 {
 	uint64_t expiry_us = lease_end_us(now_us, worker->admin.restart_grace_ms);
 
-	if (worker->admin.restart_grace_ms > 0 && expiry_us > worker->grace_until_us)
-		worker->grace_until_us = expiry_us;
+	if (worker->admin.restart_grace_ms > 0)
+		worker_entry_extend_grace(worker, expiry_us);
 }
 
 void worker_entry_renew_lease(struct worker_entry *worker, uint64_t now_us)
 {
 	must(now_us >= worker->lease_start_us);
 	worker->lease_start_us = now_us;
+}
+
+void worker_entry_pause_assignments(struct worker_entry *worker)
+{
+	worker->backoff.is_active = true;
+}
+
+void worker_entry_reset_backoff_length(struct worker_entry *worker)
+{
+	worker->backoff.length_ms = 0;
+}
+
+void worker_entry_mark_scheduler(struct worker_entry *worker)
+{
+	worker->is_scheduler = true;
+}
+
+void worker_entry_set_name(struct worker_entry *worker, const char name[NAME_MAX_LEN + 1])
+{
+	memcpy(worker->name, name, sizeof(worker->name));
+}
+
+void worker_entry_extend_grace(struct worker_entry *worker, uint64_t until_us)
+{
+	worker->grace_until_us = MAX(worker->grace_until_us, until_us);
+}
+
+void worker_entry_record_contact(struct worker_entry *worker, uint64_t now_us)
+{
+	worker->last_contact_us = now_us;
+}
+
+void worker_entry_set_peer(struct worker_entry *worker, const struct peer *peer)
+{
+	worker->peer = *peer;
+}
+
+void worker_entry_forget_link(struct worker_entry *worker)
+{
+	worker->peer.link = 0;
+}
+
+void worker_entry_set_needs_announcement(struct worker_entry *worker, bool is_needed)
+{
+	worker->needs_announcement = is_needed;
+}
+
+void worker_entry_mark_restarting(struct worker_entry *worker)
+{
+	worker->restarting = true;
+}
+
+void worker_entry_set_powered_off(struct worker_entry *worker, bool is_off)
+{
+	worker->powered_off = is_off;
+}
+
+void worker_entry_count_short_attempt(struct worker_entry *worker)
+{
+	worker->short_attempts++;
+}
+
+void worker_entry_forget_short_attempts(struct worker_entry *worker)
+{
+	worker->short_attempts = 0;
+}
+
+void worker_entry_set_keeper_problem(struct worker_entry *worker, const char *problem)
+{
+	free(worker->keeper_problem);
+	worker->keeper_problem = problem ? strdup(problem) : NULL;
+}
+
+void worker_entry_confirm_boot(struct worker_entry *worker)
+{
+	worker->confirmed_boot = worker->boot;
+}
+
+void worker_entry_forget_confirmed_boot(struct worker_entry *worker)
+{
+	worker->confirmed_boot = 0;
+}
+
+void worker_entry_decide_stale_jobs(struct worker_entry *worker, enum stale_job_decision decision)
+{
+	worker->stale_decision = decision;
+}
+
+void worker_entry_set_samples(struct worker_entry *worker, const struct worker_samples *samples)
+{
+	worker->samples = *samples;
+}
+
+void worker_entry_forget_stuck_count(struct worker_entry *worker)
+{
+	worker->samples.stuck_count = 0;
+}
+
+void worker_entry_set_table_index(struct worker_entry *worker, uint32_t index)
+{
+	worker->table_index = index;
 }

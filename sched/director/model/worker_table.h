@@ -20,6 +20,7 @@
 #include "core/machine/notification.h"
 #include "core/proto/node_info.h"
 #include "sched/director/model/allocation.h"
+#include "sched/director/model/worker_parts.h"
 #include "sched/shared/api/workers.h"
 #include "sched/shared/auth/owner.h"
 #include "sched/shared/job/records/worker_reboot.h"
@@ -62,44 +63,8 @@ enum stale_job_decision {
 	STALE_JOBS_DISCARD,
 };
 
-/* See sched/director/control/workers/lease_extension.h. */
-enum extension_phase {
-	EXTENSION_NONE,
-	EXTENSION_STAGED,
-	EXTENSION_GRANTING,
-	EXTENSION_GRANTED,
-	EXTENSION_ENDING,
-};
-
-struct worker_extension {
-	enum extension_phase phase;
-	uint64_t serial;   /* of the change that the keeper is to confirm */
-	uint64_t until_us; /* latest expiry of an extension that the keeper may have, or 0 */
-};
-
-/* What a plan needs to know of a worker's state. */
-enum {
-	WORKER_IN_SERVICE = 1 << 0,  /* it takes jobs, apart from a brief pause */
-	WORKER_READY = 1 << 1,       /* it does so now */
-	WORKER_RUNS_PINNED = 1 << 2, /* it does not, but finishes the jobs whose workdir it has */
-	WORKER_PREASSIGNS = 1 << 3,  /* see worker_entry_can_preassign() */
-	WORKER_AWAITED = 1 << 4,     /* it has yet to find this director */
-	WORKER_RUNS_ADMIN_EXEC = 1 << 5, /* not ready, but see placement/admin_exec.h */
-};
-
-/* The first job for which the last plan kept room on a worker. */
-struct worker_hold {
-	struct id job; /* id_none if there is none */
-	uint32_t level;
-};
-
-/* For usage; see sched/director/control/workers/lease_history.h. */
-struct last_grant {
-	uint64_t own_us;    /* this director's, or 0 */
-	uint64_t served_us; /* inherited, by the wall clock */
-	uint32_t lease_ms;
-};
-
+/* Any file may read a member. Only worker_table.c assigns it, unless WORKER_WRITERS in
+ * test/tidy/design_rules.py names another file. */
 struct worker_entry {
 	struct id id;
 
@@ -123,8 +88,7 @@ struct worker_entry {
 	uint64_t registered_us;
 	struct worker_admin_state admin;
 	struct worker_absence absence;
-	/* The start of the last absence whose expiry was logged as postponed. */
-	uint64_t logged_absence_us;
+	struct worker_expiry_delay expiry;
 	struct worker_reboot reboot;
 	uint32_t extension_ms;
 	bool extends_own_for_outage;
@@ -140,27 +104,20 @@ struct worker_entry {
 
 	/* Session with this director. */
 	enum worker_session session; /* change it with worker_entry_move_session() */
-	bool backing_off;            /* it recently rejected an assignment */
-	uint64_t backoff_until_us;
-	/* Length of the last backoff for a resource shortage, or 0. */
-	uint32_t backoff_ms;
-	char *shortage;           /* description of that shortage during the backoff, or NULL */
-	const char *attach_error; /* why its last attach was rejected, or NULL */
-	bool was_refused_as_old;  /* it is older than the oldest peer */
-	char *keeper_problem;     /* why it could not ask its keeper at its last attach, or NULL */
-	bool restarting;          /* its agent announced a restart */
-	bool needs_announcement;  /* the director's announcement may have been lost */
-	struct peer peer;         /* `link` is 0 unless a link is open */
+	struct worker_backoff backoff;
+	struct worker_attach_outcome attach;
+	char *keeper_problem;    /* why it could not ask its keeper at its last attach, or NULL */
+	bool restarting;         /* its agent announced a restart */
+	bool needs_announcement; /* the director's announcement may have been lost */
+	struct peer peer;        /* `link` is 0 unless a link is open */
 	uint64_t boot;
 	uint64_t attach_serial;  /* of the latest attach request in `boot` */
-	bool machine_rebooted;   /* and not all its jobs are reconciled with that yet */
 	uint64_t confirmed_boot; /* an unconfirmed boot that proved to be alive */
 	enum stale_job_decision stale_decision;
 	uint32_t slots;
 	struct slot_limit *slot_limit; /* NULL unless jobs have crowded it */
 	/* The cluster-wide settings that differ, as text, or NULL. */
 	char *config_mismatch;
-	uint32_t own_lease_ms; /* from its own settings, or 0 */
 	bool attached_with_attempts;
 	uint32_t capabilities; /* EXEC_CAP_* bits */
 	bool unhealthy;
@@ -172,34 +129,26 @@ struct worker_entry {
 	 * when one passes. */
 	char **refused_owners;
 	uint32_t refused_owner_count, refused_owner_capacity;
-	uint32_t planned_refused_owners; /* their count when the planner last looked */
 	uint64_t last_contact_us;
 	uint64_t lease_start_us; /* latest time at which a lease could have started */
-	/* For jobs with a lease of their own: the last grant or this director's start, and the last assignment of one. */
-	uint64_t granted_us, leased_assignment_us;
+	struct worker_own_leases own_leases;
 	struct last_grant last_grant;
 	/* Latest expiry of a restart grace lease, or 0. */
 	uint64_t grace_until_us;
 	uint64_t grace_horizon_us; /* see sched/director/control/workers/outage_grace.h */
 	struct worker_extension extension;
 	bool powered_off; /* an admin has told this director so, and it has not attached since */
-	uint64_t source_until_us;           /* a result that only it has is needed */
-	uint64_t uncopied_until_us;         /* likewise, and its copy has failed */
-	uint64_t move_round;                /* see sched/shared/proto/results/result_moves.h */
-	uint64_t leave_round;               /* see struct worker_admin_request */
-	bool has_sole_files;                /* see holders_mark_workers() */
-	uint64_t lease_requested_us;        /* by the worker's clock */
-	uint32_t load;                      /* in thousandths, from the last lease request */
-	uint32_t cpu_sample, memory_sample; /* as in that request */
-	uint32_t stuck_count;               /* likewise */
-	uint64_t kept_until_us; /* it does not expire before this, because of a window */
-	uint64_t lease_fence;   /* fence that must complete before the grant, or 0 */
+	struct worker_sole_results sole_results;
+	uint64_t move_round;         /* see sched/shared/proto/results/result_moves.h */
+	uint64_t leave_round;        /* see struct worker_admin_request */
+	bool has_sole_files;         /* see holders_mark_workers() */
+	uint64_t lease_requested_us; /* by the worker's clock */
+	struct worker_samples samples;
+	uint64_t lease_fence; /* fence that must complete before the grant, or 0 */
 	enum lease_request_state lease_request;
 	TAILQ_ENTRY(worker_entry) lease_link;
 	uint32_t schema_version; /* highest version that the worker supports */
-	/* As in struct result_room. */
-	uint64_t spool_max, spool_free_bytes;
-	bool admits_all_results;       /* UPGRADE_FROM(0.6.0): see quota_verdict_admits_all() */
+	struct worker_spool_room spool;
 	uint64_t packing_pause_end_us; /* 0 for none; see control/results/packing_pauses.h */
 
 	/* Assigned jobs, maintained by the job index. */
@@ -218,10 +167,8 @@ struct worker_entry {
 	bool in_pinned_list;
 	struct worker_allocations allocations;
 
-	/* For the planner, as of the last turn with queued jobs. */
-	uint32_t plan_state; /* WORKER_* bits */
-	uint32_t planned_slots;
-	bool had_capacity, was_alternative;
+	/* For the planner. */
+	struct worker_as_planned planned;
 	uint32_t table_index;        /* as of the last snapshot */
 	struct worker_hold holds[2]; /* from ordinary jobs, and from preemptible ones */
 	uint64_t gang_wait_us;       /* see gangs_task_ended(); 0 if it does not wait */
@@ -460,6 +407,36 @@ struct worker_entry *worker_table_pop_fenced(struct worker_table *table, uint64_
 void worker_entry_renew_lease(struct worker_entry *worker, uint64_t now_us);
 /* The same for a lease of admin.restart_grace_ms. */
 void worker_entry_renew_grace(struct worker_entry *worker, uint64_t now_us);
+
+/* Back off without setting a new end for the backoff. */
+void worker_entry_pause_assignments(struct worker_entry *worker);
+/* An attempt has started there, so the next shortage gets the shortest backoff. */
+void worker_entry_reset_backoff_length(struct worker_entry *worker);
+/* The replicated state lists the node as a scheduler. */
+void worker_entry_mark_scheduler(struct worker_entry *worker);
+/* For a node that gossip has not told of yet. */
+void worker_entry_set_name(struct worker_entry *worker, const char name[NAME_MAX_LEN + 1]);
+/* The worker may hold a lease until then. */
+void worker_entry_extend_grace(struct worker_entry *worker, uint64_t until_us);
+void worker_entry_record_contact(struct worker_entry *worker, uint64_t now_us);
+void worker_entry_set_peer(struct worker_entry *worker, const struct peer *peer);
+void worker_entry_forget_link(struct worker_entry *worker);
+/* The next attach resets what these four record. */
+void worker_entry_set_needs_announcement(struct worker_entry *worker, bool is_needed);
+void worker_entry_mark_restarting(struct worker_entry *worker);
+void worker_entry_set_powered_off(struct worker_entry *worker, bool is_off);
+void worker_entry_count_short_attempt(struct worker_entry *worker);
+
+void worker_entry_forget_short_attempts(struct worker_entry *worker);
+/* Copies `problem`. NULL clears it. */
+void worker_entry_set_keeper_problem(struct worker_entry *worker, const char *problem);
+/* The agent's current boot has proved to be alive. */
+void worker_entry_confirm_boot(struct worker_entry *worker);
+void worker_entry_forget_confirmed_boot(struct worker_entry *worker);
+void worker_entry_decide_stale_jobs(struct worker_entry *worker, enum stale_job_decision decision);
+void worker_entry_set_samples(struct worker_entry *worker, const struct worker_samples *samples);
+void worker_entry_forget_stuck_count(struct worker_entry *worker);
+void worker_entry_set_table_index(struct worker_entry *worker, uint32_t index);
 
 typedef bool worker_filter(const struct worker_entry *worker);
 

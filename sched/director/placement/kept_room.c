@@ -180,7 +180,7 @@ static struct claims claims_open(const struct job_index *index)
 		.by_worker = must_calloc(table->count + 1, sizeof(*claims.by_worker))};
 
 	for (uint32_t i = 0; i < table->count; i++)
-		table->entries[i]->table_index = i;
+		worker_entry_set_table_index(table->entries[i], i);
 	for (uint32_t i = 0; i < index->always.count; i++)
 		if (claims_room(index, index->always.entries[i]))
 			claim_own_room(&claims, index->always.entries[i]);

@@ -569,7 +569,7 @@ const struct window *placement_find_window(const struct worker_table *table,
 
 		holder = holder ? holder : obstacle;
 		held += obstacle != NULL;
-		clear += !obstacle && worker->plan_state & WORKER_IN_SERVICE &&
+		clear += !obstacle && worker->planned.state & WORKER_IN_SERVICE &&
 			 worker->slots >= size->tasks_per_node;
 	}
 	return clear < needed && clear + held >= needed ? holder : NULL;

@@ -141,9 +141,9 @@ static void read_kept_places(struct snapshot *s)
 
 static uint32_t slots_of(const struct worker_table *table, const struct worker_entry *worker)
 {
-	if (worker->plan_state & WORKER_RUNS_PINNED)
+	if (worker->planned.state & WORKER_RUNS_PINNED)
 		return worker_entry_pinned_slots(table, worker);
-	if (worker->plan_state & WORKER_RUNS_ADMIN_EXEC)
+	if (worker->planned.state & WORKER_RUNS_ADMIN_EXEC)
 		return admin_exec_slots(table, worker);
 	return worker->slots;
 }
@@ -160,15 +160,15 @@ static void read_workers(struct snapshot *s, const struct worker_table *table)
 		struct worker_entry *worker = table->entries[i];
 		const uint32_t assigned_max = worker->slots + MIN(worker->slots, PREASSIGNED_MAX);
 
-		worker->table_index = i;
+		worker_entry_set_table_index(worker, i);
 		s->workers[i] = (struct plan_worker){
 			.entry = worker,
-			.state = worker->plan_state,
+			.state = worker->planned.state,
 			/* Each task takes a slot in a plan, so jobs with `always` bring their own. */
 			.slots = MAX(slots_of(table, worker), 1) + worker->always_count,
 			.whole = job_size_of_worker(&(struct job_size){0}, &worker->capacity)};
-		worker_set_put(s->awaited, i, worker->plan_state & WORKER_AWAITED);
-		if (worker->plan_state & WORKER_PREASSIGNS)
+		worker_set_put(s->awaited, i, worker->planned.state & WORKER_AWAITED);
+		if (worker->planned.state & WORKER_PREASSIGNS)
 			s->workers[i].extra_slots =
 				assigned_max - MAX(worker->used_slots, worker->slots);
 	}

@@ -44,9 +44,9 @@ static struct job_entry *only_job_of(const struct job_class *job_class)
 /* For a job that is neither pinned nor an admin's exec, after so many other starts there. */
 static bool has_slot_beside(const struct worker_entry *worker, uint32_t starts)
 {
-	if (!(worker->plan_state & WORKER_READY) || worker->allocations.exclusive)
+	if (!(worker->planned.state & WORKER_READY) || worker->allocations.exclusive)
 		return false;
-	return worker->plan_state & WORKER_PREASSIGNS ||
+	return worker->planned.state & WORKER_PREASSIGNS ||
 	       worker->used_slots + starts < worker->slots;
 }
 

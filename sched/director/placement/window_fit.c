@@ -48,7 +48,7 @@ int64_t window_clearance_ms(const struct worker_table *table, const struct job_f
 			: worker_table_find(table, job_class->pinned_worker);
 	int64_t duration_ms = (int64_t)(job_class->size.duration_us / 1000);
 
-	if (job_class->size.is_admin_exec || (home && home->plan_state & WORKER_RUNS_PINNED))
+	if (job_class->size.is_admin_exec || (home && home->planned.state & WORKER_RUNS_PINNED))
 		return 0;
 	if (job_class->size.preemptible || job_class->size.is_always)
 		return 1;

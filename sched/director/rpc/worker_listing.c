@@ -115,7 +115,7 @@ static bool has_left_for_good(const struct director *d, const struct worker_entr
 static bool is_unready(const struct director *d, const struct worker_entry *worker)
 {
 	return (worker->has_node_info && worker->member_state != MEMBER_ALIVE) ||
-	       (d->workers.schedulers_only && !worker->is_scheduler) || worker->shortage ||
+	       (d->workers.schedulers_only && !worker->is_scheduler) || worker->backoff.shortage ||
 	       worker->restarting || reboot_state_takes_no_jobs(worker->reboot.state);
 }
 

@@ -24,9 +24,9 @@ static struct listing_cell load_cell(struct buffer *scratch, const void *row, ui
 	case LOAD_NAME:
 		return cell_text(scratch, worker_entry_name(worker, name));
 	case LOAD_CPU:
-		return percent(worker, worker->cpu_sample);
+		return percent(worker, worker->samples.cpu);
 	case LOAD_MEMORY:
-		return percent(worker, worker->memory_sample);
+		return percent(worker, worker->samples.memory);
 	}
 	return cell_nil();
 }

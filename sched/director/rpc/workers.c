@@ -156,7 +156,7 @@ static const char *check_removal(const struct director *d, const struct worker_e
 static const char *decide_stale_jobs(struct director *d, struct worker_entry *worker,
 				     enum stale_job_decision decision)
 {
-	worker->stale_decision = decision;
+	worker_entry_decide_stale_jobs(worker, decision);
 	if (!worker_admin_resolve_stale(d, worker))
 		return "the worker has no stale jobs from before a removal";
 	return NULL;
@@ -281,7 +281,7 @@ static void audit_action(struct director *d, const struct worker_entry *worker,
 /* Its leases end at once. */
 static void mark_powered_off(struct director *d, struct worker_entry *worker)
 {
-	worker->powered_off = true;
+	worker_entry_set_powered_off(worker, true);
 	leases_schedule_check(d, d->now_us);
 }
 

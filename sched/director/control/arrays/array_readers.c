@@ -87,7 +87,7 @@ static uint64_t cost_of(const struct director *d, const struct job *job)
 	    job_spec_step_count(&job->spec) == 1)
 		return job_succeeded(job) ? 0 : least;
 	const struct worker_entry *worker = worker_table_find(&d->workers, job->worker);
-	const uint64_t limit = worker ? worker->spool_max / SPOOL_DIVISOR : 0;
+	const uint64_t limit = worker ? worker->spool.max_bytes / SPOOL_DIVISOR : 0;
 	const double size = (double)job->out_size + (double)job->err_size;
 
 	if (limit == 0)

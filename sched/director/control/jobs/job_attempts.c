@@ -174,10 +174,10 @@ void job_attempts_lose_result(struct director *d, struct job_entry *entry, enum 
 
 static void schedule_backoff_end(struct director *d, const struct worker_entry *worker)
 {
-	if (worker->backoff_until_us > d->now_us &&
+	if (worker->backoff.until_us > d->now_us &&
 	    (!d->job_attempts->backoff_check_us ||
-	     worker->backoff_until_us < d->job_attempts->backoff_check_us))
-		d->job_attempts->backoff_check_us = worker->backoff_until_us;
+	     worker->backoff.until_us < d->job_attempts->backoff_check_us))
+		d->job_attempts->backoff_check_us = worker->backoff.until_us;
 }
 
 static bool is_about_input(const struct attempt_report *report)
@@ -448,9 +448,9 @@ static void expire_backoff(struct director *d)
 	for (uint32_t i = 0; i < d->workers.count; i++) {
 		struct worker_entry *worker = d->workers.entries[i];
 
-		if (!worker->backing_off)
+		if (!worker->backoff.is_active)
 			continue;
-		if (d->now_us >= worker->backoff_until_us)
+		if (d->now_us >= worker->backoff.until_us)
 			worker_entry_end_backoff(worker);
 		else
 			schedule_backoff_end(d, worker);

@@ -38,7 +38,8 @@ static uint32_t plan_state_of(const struct director *d, const struct worker_entr
 
 	if (!d->assign->awaits_no_worker && announce_awaits_worker(d, worker))
 		state |= WORKER_AWAITED;
-	if (!worker->shortage && (is_schedulable || worker_entry_takes_new_jobs(table, worker)))
+	if (!worker->backoff.shortage &&
+	    (is_schedulable || worker_entry_takes_new_jobs(table, worker)))
 		state |= WORKER_IN_SERVICE;
 	if (worker->gang_wait_us)
 		return state;
@@ -60,28 +61,30 @@ static void observe_worker(struct director *d, struct worker_entry *worker)
 	const uint32_t state = plan_state_of(d, worker);
 	const bool has_capacity = worker_entry_has_capacity(worker);
 	const bool is_alternative = avoidance_is_alternative(&d->workers, worker);
-	const bool is_newly_awaited = state & ~worker->plan_state & WORKER_AWAITED;
+	const bool is_newly_awaited = state & ~worker->planned.state & WORKER_AWAITED;
 
-	if (state != worker->plan_state)
+	if (state != worker->planned.state)
 		fair_queue_request_plan(queue);
-	d->workers.version += has_capacity != worker->had_capacity;
-	if (is_alternative != worker->was_alternative || worker->slots != worker->planned_slots ||
-	    worker->refused_owner_count != worker->planned_refused_owners || is_newly_awaited)
+	d->workers.version += has_capacity != worker->planned.had_capacity;
+	if (is_alternative != worker->planned.was_alternative ||
+	    worker->slots != worker->planned.slots ||
+	    worker->refused_owner_count != worker->planned.refused_owner_count || is_newly_awaited)
 		fair_queue_reconsider(queue);
-	worker->plan_state = state;
-	worker->had_capacity = has_capacity;
-	worker->was_alternative = is_alternative;
-	worker->planned_slots = worker->slots;
-	worker->planned_refused_owners = worker->refused_owner_count;
+	worker->planned.state = state;
+	worker->planned.had_capacity = has_capacity;
+	worker->planned.was_alternative = is_alternative;
+	worker->planned.slots = worker->slots;
+	worker->planned.refused_owner_count = worker->refused_owner_count;
 	if (state & WORKER_AWAITED)
 		d->assign->awaited_check_us = d->now_us + AWAITED_CHECK_US;
 }
 
 static bool may_have_slot(const struct worker_entry *worker)
 {
-	if (worker->plan_state & (WORKER_RUNS_PINNED | WORKER_RUNS_ADMIN_EXEC | WORKER_PREASSIGNS))
+	if (worker->planned.state &
+	    (WORKER_RUNS_PINNED | WORKER_RUNS_ADMIN_EXEC | WORKER_PREASSIGNS))
 		return true;
-	return worker->plan_state & WORKER_READY && worker->used_slots < worker->slots;
+	return worker->planned.state & WORKER_READY && worker->used_slots < worker->slots;
 }
 
 /* Returns false if no job could start, whatever it needs. */

@@ -14,7 +14,7 @@ static bool takes_tasks(const struct worker_entry *worker)
 {
 	return worker_entry_is_accepted(worker) && !worker_entry_must_reattach(worker) &&
 	       worker->slots > 0 && !worker->unhealthy && !worker->restarting &&
-	       !worker->backing_off;
+	       !worker->backoff.is_active;
 }
 
 static bool is_whole_job_given_back(const struct job_entry *root)

@@ -587,9 +587,10 @@ static void keep_source(const struct director *d, struct worker_entry *worker, s
 
 	if (!entry || !inputs_has_dependents(d, entry))
 		return;
-	worker->source_until_us = max_u64(worker->source_until_us, from_us + AUDIT_PAUSE_US);
+	worker->sole_results.needed_until_us =
+		max_u64(worker->sole_results.needed_until_us, from_us + AUDIT_PAUSE_US);
 	if (state != COPY_PENDING)
-		worker->uncopied_until_us = worker->source_until_us;
+		worker->sole_results.uncopied_until_us = worker->sole_results.needed_until_us;
 }
 
 static bool may_be_queued(const struct result_copies_state *state, struct id worker)
@@ -610,7 +611,8 @@ bool result_copies_may_read(const struct director *d, const struct worker_entry 
 
 bool result_copies_may_need(const struct director *d, const struct worker_entry *worker)
 {
-	return d->now_us < worker->source_until_us || may_be_queued(d->result_copies, worker->id);
+	return d->now_us < worker->sole_results.needed_until_us ||
+	       may_be_queued(d->result_copies, worker->id);
 }
 
 struct copy_outcome result_copies_run_task(struct director *d, struct copy_task *task,

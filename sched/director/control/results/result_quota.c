@@ -138,9 +138,9 @@ static void count_usage(struct director *d)
 void result_quota_set_room(struct director *d, struct worker_entry *worker,
 			   const struct result_room *room)
 {
-	worker->spool_max = room->spool_max;
-	worker->spool_free_bytes = room->free_bytes;
-	worker->admits_all_results = quota_verdict_admits_all(&room->verdict);
+	worker->spool.max_bytes = room->spool_max;
+	worker->spool.free_bytes = room->free_bytes;
+	worker->spool.admits_all_results = quota_verdict_admits_all(&room->verdict);
 	review_worker(d, worker);
 }
 

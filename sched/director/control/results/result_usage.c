@@ -107,7 +107,8 @@ static uint64_t stored_output_bytes(const struct director *d, struct id worker_i
 	const struct worker_entry *worker = worker_table_find(&d->workers, worker_id);
 	const uint64_t bytes = kib * UINT64_C(1024);
 
-	return worker && worker->spool_max > 0 ? min_u64(bytes, worker->spool_max) : bytes;
+	return worker && worker->spool.max_bytes > 0 ? min_u64(bytes, worker->spool.max_bytes)
+						     : bytes;
 }
 
 /* The worker keeps the attempt's output with it. */
@@ -214,15 +215,16 @@ static struct quota_view view_worker(const struct result_usage *usage,
 {
 	const uint32_t first = position(usage, worker->id, 0);
 	struct quota_view view = {.owners = usage->items + first,
-				  .spool_max = percent == 100 ? worker->spool_max
-							      : worker->spool_max / 100 * percent,
+				  .spool_max = percent == 100
+						       ? worker->spool.max_bytes
+						       : worker->spool.max_bytes / 100 * percent,
 				  .attempts_max = OWNER_ATTEMPTS_MAX / 100 * percent,
 				  .applicant = applicant};
 
 	while (first + view.owner_count < usage->count &&
 	       id_equal(view.owners[view.owner_count].worker, worker->id))
 		view.owner_count++;
-	view.is_disk_short = is_disk_short(&view, worker->spool_free_bytes);
+	view.is_disk_short = is_disk_short(&view, worker->spool.free_bytes);
 	for (uint32_t i = 0; i < view.owner_count; i++) {
 		const struct amount amount = counted(&view, &view.owners[i]);
 
@@ -260,12 +262,12 @@ static bool is_mostly_checkpoints(const struct quota_view *view, const struct ow
 static void list_quotas(const struct result_usage *usage, const struct worker_entry *worker,
 			uint32_t percent, struct full_quotas *out)
 {
-	if (usage->count == 0 || worker->admits_all_results)
+	if (usage->count == 0 || worker->spool.admits_all_results)
 		return;
 	const struct quota_view view = view_worker(usage, worker, FOR_RESULTS, percent);
 	const struct quota_view without_inputs = view_worker(usage, worker, FOR_DEPENDENT, percent);
 	const struct quota_view output = view_worker(usage, worker, FOR_OUTPUT, percent);
-	const uint64_t free_bytes = worker->spool_free_bytes; /* 0 if unknown */
+	const uint64_t free_bytes = worker->spool.free_bytes; /* 0 if unknown */
 
 	for (uint32_t i = 0; i < view.owner_count; i++) {
 		const struct owner_usage *owner = &view.owners[i];

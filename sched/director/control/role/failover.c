@@ -536,7 +536,7 @@ static void wait_for_local_jobs(struct director *d)
 			      "timed out waiting for jobs on the director's own worker; use "
 			      "--force to switch anyway");
 	} else if (worker) {
-		worker->backing_off = true;
+		worker_entry_pause_assignments(worker);
 	}
 }
 

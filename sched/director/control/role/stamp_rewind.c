@@ -51,7 +51,7 @@ static bool rewind_registration(struct director *d, struct worker_entry *worker)
 	if (!txn_has_capacity(d))
 		return false;
 	if (!worker->registered) {
-		worker->registered_us = 0;
+		worker_registry_set_time(worker, 0);
 		return true;
 	}
 	const uint64_t registered_us = earliest_registration_us(d, worker);
@@ -60,7 +60,7 @@ static bool rewind_registration(struct director *d, struct worker_entry *worker)
 		d->stamp_rewind->retry_us = d->now_us + RETRY_US;
 		return false;
 	}
-	worker->registered_us = registered_us;
+	worker_registry_set_time(worker, registered_us);
 	worker_registry_update(d, worker, ON_COMMIT_WORKER_UPDATED);
 	return false;
 }

@@ -36,7 +36,7 @@ void standbys_add_entries(struct director *d)
 			continue;
 		struct worker_entry *entry = worker_table_add(&d->workers, id);
 		if (entry)
-			entry->is_scheduler = true;
+			worker_entry_mark_scheduler(entry);
 	}
 }
 

@@ -118,8 +118,7 @@ static void await_former_leases(struct director *d, uint32_t lease_s)
 	for (uint32_t i = 0; i < d->workers.count; i++) {
 		struct worker_entry *worker = d->workers.entries[i];
 
-		worker->grace_until_us =
-			MAX(worker->grace_until_us, lease_end_us(d->now_us, lease_s * 1000));
+		worker_entry_extend_grace(worker, lease_end_us(d->now_us, lease_s * 1000));
 	}
 }
 
@@ -137,7 +136,8 @@ static void tell_workers(struct director *d)
 
 		if (!worker_entry_is_attached(worker))
 			continue;
-		worker->last_contact_us = d->now_us; /* a shorter lease does not make it late */
+		worker_entry_record_contact(worker,
+					    d->now_us); /* a shorter lease does not make it late */
 		announce_to_worker(d, worker);
 	}
 }

@@ -53,7 +53,8 @@ void announce_to_worker(struct director *d, struct worker_entry *worker)
 
 	must(d->serving);
 	if (!worker_entry_is_linked(worker))
-		worker->peer = (struct peer){.id = worker->id, .addr = worker->addr};
+		worker_entry_set_peer(worker,
+				      &(struct peer){.id = worker->id, .addr = worker->addr});
 	outbox_frame(d->outbox, &worker->peer, PURPOSE_RPC, FRAME_ANNOUNCE, 0,
 		     ENCODE_BODY(d, director_announce_encode, &message));
 }
@@ -99,7 +100,7 @@ static void announce_stop(struct director *d)
 
 void announce_retry_later(struct director *d, struct worker_entry *worker)
 {
-	worker->needs_announcement = true;
+	worker_entry_set_needs_announcement(worker, true);
 	if (!d->announce->retry_us)
 		d->announce->retry_us = d->now_us + ANNOUNCE_RETRY_US;
 }
@@ -115,7 +116,7 @@ static void retry_announcements(struct director *d)
 			continue;
 		if (left-- == 0)
 			return;
-		worker->needs_announcement = false;
+		worker_entry_set_needs_announcement(worker, false);
 		if (announce_is_needed(worker))
 			announce_to_worker(d, worker);
 	}

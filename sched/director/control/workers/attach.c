@@ -33,12 +33,12 @@ static void attach_reset_sessions(struct director *d)
 		struct worker_entry *worker = d->workers.entries[i];
 
 		worker_entry_detach(worker);
-		free(worker->keeper_problem);
-		worker->keeper_problem = NULL;
-		worker->machine_rebooted = false;
-		worker->powered_off = false; /* it may have returned to another director */
-		worker->confirmed_boot = 0;
-		worker->stale_decision = STALE_JOBS_UNDECIDED;
+		worker_entry_set_keeper_problem(worker, NULL);
+		worker->attach.machine_rebooted = false;
+		/* It may have returned to another director. */
+		worker_entry_set_powered_off(worker, false);
+		worker_entry_forget_confirmed_boot(worker);
+		worker_entry_decide_stale_jobs(worker, STALE_JOBS_UNDECIDED);
 	}
 	job_index_clear_acknowledged(&d->jobs);
 }
@@ -196,7 +196,7 @@ static void stage_registration(struct director *d, struct worker_entry *worker,
 	struct pending_batch *batch = pending_batches_current(&d->batches);
 
 	if (worker->registered_us == 0)
-		worker->registered_us = registration_stamp(d, worker);
+		worker_registry_set_time(worker, registration_stamp(d, worker));
 	worker_registry_stage(d, worker, batch);
 	pending_batch_on_commit(batch,
 				&(struct commit_action){.kind = respond ? ON_COMMIT_ACK_ATTACH
@@ -245,7 +245,7 @@ static void compare_settings(struct director *d, struct worker_entry *worker,
 		text_append(own, sizeof(own), " lease_s=%u", d->config.lease_ms / 1000);
 	const bool differs = config_compat_differs(attach->shared_settings, own, reason);
 
-	worker->own_lease_ms = config_compat_lease_ms(attach->shared_settings);
+	worker->attach.own_lease_ms = config_compat_lease_ms(attach->shared_settings);
 	worker_table_set_config_mismatch(&d->workers, worker, reason);
 	if (differs)
 		outbox_log(d->outbox, LOG_LEVEL_WARN,
@@ -273,13 +273,6 @@ static const char *check_attach(const struct director *d, const struct worker_en
 	return worker->registered ? NULL : drains_check_registration(d, worker);
 }
 
-/* Its attempts stay assigned until their leases expire, as if the worker were unreachable. */
-static void record_keeper_problem(struct worker_entry *worker, const struct attach_request *attach)
-{
-	free(worker->keeper_problem);
-	worker->keeper_problem = strdup(attach->self_test.detail);
-}
-
 static void log_refusal(struct director *d, const struct worker_entry *worker, struct id node,
 			const char *reason)
 {
@@ -298,9 +291,9 @@ static void refuse_old_worker(struct director *d, struct worker_entry *worker,
 	snprintf(reason, sizeof(reason), "the node's witan is older than %s, and must be upgraded",
 		 schema_version_release(SCHEMA_OLDEST));
 	send_response(d, peer, serial, reason);
-	if (!worker->was_refused_as_old)
+	if (!worker->attach.was_refused_as_old)
 		log_refusal(d, worker, worker->id, reason);
-	worker->was_refused_as_old = true;
+	worker->attach.was_refused_as_old = true;
 }
 
 void attach_handle_request(struct director *d, const struct event *event)
@@ -318,8 +311,11 @@ void attach_handle_request(struct director *d, const struct event *event)
 	if (worker && worker->boot == attach.boot && attach.serial < worker->attach_serial)
 		return; /* a later request overtook this one on another link */
 	if (worker && !worker->has_node_info && !worker->registered) {
-		memcpy(worker->name, attach.name, sizeof(worker->name));
-		text_sanitize(worker->name, false);
+		char given_name[NAME_MAX_LEN + 1];
+
+		memcpy(given_name, attach.name, sizeof(given_name));
+		text_sanitize(given_name, false);
+		worker_entry_set_name(worker, given_name);
 	}
 	if (worker && attach.schema_version < SCHEMA_OLDEST) {
 		refuse_old_worker(d, worker, peer, attach.serial);
@@ -327,18 +323,19 @@ void attach_handle_request(struct director *d, const struct event *event)
 	}
 	reason = worker ? check_attach(d, worker, &attach) : "there are too many workers";
 	if (worker && attach.lacks_keeper)
-		record_keeper_problem(worker, &attach);
+		/* Its attempts stay assigned until their leases expire, as if the worker were unreachable. */
+		worker_entry_set_keeper_problem(worker, attach.self_test.detail);
 	if (reason) {
 		send_response(d, peer, attach.serial, reason);
 		/* The worker retries every second, so log each reason once. */
-		if (!worker || worker->attach_error != reason)
+		if (!worker || worker->attach.error != reason)
 			log_refusal(d, worker, attach.node, reason);
 		if (worker)
-			worker->attach_error = reason;
+			worker->attach.error = reason;
 		return;
 	}
-	worker->attach_error = NULL;
-	worker->was_refused_as_old = false;
+	worker->attach.error = NULL;
+	worker->attach.was_refused_as_old = false;
 	registered = worker->registered;
 	unchanged = worker_entry_is_accepted(worker) && worker->boot == attach.boot &&
 		    worker->slots == attach.slots;
@@ -360,7 +357,7 @@ void attach_handle_request(struct director *d, const struct event *event)
 		worker_admin_check_now(d);
 	compare_settings(d, worker, &attach);
 	leases_schedule_check(d, worker_entry_contact_deadline_us(worker, d->config.lease_ms));
-	memcpy(worker->machine_boot, attach.machine_boot, sizeof(worker->machine_boot));
+	worker_registry_set_machine_boot(worker, attach.machine_boot);
 	if (!registered || rebooted || resized)
 		stage_registration(d, worker, peer, !registered);
 	if (!registered)
@@ -373,10 +370,10 @@ void attach_handle_request(struct director *d, const struct event *event)
 			   id_text(worker->id).s, worker_entry_name(worker, name), worker->slots,
 			   attach.held_count);
 	worker_registry_update_role(d, worker);
-	worker->machine_rebooted |= rebooted;
-	reconcile_inventory(d, worker, &attach, worker->machine_rebooted);
+	worker->attach.machine_rebooted |= rebooted;
+	reconcile_inventory(d, worker, &attach, worker->attach.machine_rebooted);
 	/* Remember the reboot until an inventory has been fully reconciled. */
-	worker->machine_rebooted &= !worker_entry_is_reconciled(worker);
+	worker->attach.machine_rebooted &= !worker_entry_is_reconciled(worker);
 }
 
 const struct director_module attach_module = {

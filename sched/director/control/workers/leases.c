@@ -32,7 +32,7 @@ static void leases_start(struct director *d)
 	for (uint32_t i = 0; i < d->workers.count; i++) {
 		worker_entry_renew_lease(d->workers.entries[i], d->now_us);
 		worker_entry_renew_grace(d->workers.entries[i], d->now_us);
-		d->workers.entries[i]->granted_us = d->now_us;
+		d->workers.entries[i]->own_leases.granted_us = d->now_us;
 	}
 	outage_grace_start(d);
 	lease_extension_start(d);
@@ -41,10 +41,10 @@ static void leases_start(struct director *d)
 
 uint32_t leases_ordinary_ms(const struct director *d, const struct worker_entry *worker)
 {
-	if (!d->config.lacks_stored_policy || worker->own_lease_ms == 0)
+	if (!d->config.lacks_stored_policy || worker->attach.own_lease_ms == 0)
 		return d->config.lease_ms;
 	/* Invariant 3 of role/stored_policy.h. */
-	return (uint32_t)min_u64(d->config.lease_ms, worker->own_lease_ms);
+	return (uint32_t)min_u64(d->config.lease_ms, worker->attach.own_lease_ms);
 }
 
 void leases_schedule_check(struct director *d, uint64_t at_us)
@@ -88,7 +88,7 @@ void leases_extend_for(struct director *d, const struct job_entry *entry)
 {
 	leases_extend(d, entry->worker);
 	if (entry->lease_ms > 0)
-		entry->worker->leased_assignment_us = d->now_us;
+		entry->worker->own_leases.assigned_us = d->now_us;
 	schedule_own_expiry(d, entry);
 }
 
@@ -97,8 +97,8 @@ void leases_extend_for(struct director *d, const struct job_entry *entry)
 static uint64_t own_expiry_us(const struct job_entry *entry)
 {
 	const uint64_t start_us =
-		max_u64(entry->worker->granted_us,
-			entry->started_us == 0 ? entry->worker->leased_assignment_us : 0);
+		max_u64(entry->worker->own_leases.granted_us,
+			entry->started_us == 0 ? entry->worker->own_leases.assigned_us : 0);
 	const uint64_t extended_us =
 		min_u64(entry->worker->extension.until_us,
 			lease_end_us(start_us, lease_extension_own_ms(entry->worker)));
@@ -190,7 +190,7 @@ static void send_grant(struct director *d, struct worker_entry *worker, struct l
 	outbox_frame(d->outbox, &worker->peer, PURPOSE_RPC, FRAME_LEASE_GRANT, 0,
 		     ENCODE_BODY(d, lease_grant_encode, lease));
 	lease_history_note_grant(d, worker);
-	worker->granted_us = d->now_us;
+	worker->own_leases.granted_us = d->now_us;
 	leases_extend(d, worker);
 }
 
@@ -205,10 +205,10 @@ static bool stage_restart_grace(struct director *d, struct worker_entry *worker,
 	if (!has_grace && !is_extended)
 		return false;
 	struct pending_batch *batch = pending_batches_current(&d->batches);
-	worker->restarting = true;
+	worker_entry_mark_restarting(worker);
 	/* The worker may still hold a longer grace from before a change of the policy. */
 	if (has_grace && worker->admin.restart_grace_ms < d->config.restart_grace_ms)
-		worker->admin.restart_grace_ms = d->config.restart_grace_ms;
+		worker_registry_set_restart_grace(worker, d->config.restart_grace_ms);
 	worker_registry_stage(d, worker, batch);
 	pending_batch_on_commit(batch, &(struct commit_action){.kind = ON_COMMIT_GRANT_GRACE,
 							       .subject = worker->id,
@@ -234,14 +234,15 @@ void leases_handle_request(struct director *d, const struct event *event)
 			announce_to_worker(d, worker);
 		return;
 	}
-	worker->last_contact_us = d->now_us;
-	worker->load = request.load;
-	worker->cpu_sample = request.cpu_sample;
-	worker->memory_sample = request.memory_sample;
-	worker->stuck_count = request.stuck_count;
+	worker_entry_record_contact(worker, d->now_us);
+	worker_entry_set_samples(worker,
+				 &(struct worker_samples){.load = request.load,
+							  .cpu = request.cpu_sample,
+							  .memory = request.memory_sample,
+							  .stuck_count = request.stuck_count});
 	/* The request proves that this boot is alive, so its next inventory can be trusted. */
 	if (worker->session == WORKER_SESSION_UNCONFIRMED) {
-		worker->confirmed_boot = worker->boot;
+		worker_entry_confirm_boot(worker);
 		announce_reattach(d, worker);
 		return;
 	}

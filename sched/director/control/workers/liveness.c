@@ -102,7 +102,7 @@ static void liveness_turn(struct director *d)
 		if (worker_entry_is_attached(worker) &&
 		    (d->now_us >= timeout_us || has_own_expiry)) {
 			outbox_close_link(d->outbox, &worker->peer, PURPOSE_RPC);
-			worker->peer.link = 0;
+			worker_entry_forget_link(worker);
 			disconnect(d, worker, "it stopped renewing its lease");
 		}
 		if (worker_entry_is_attached(worker))
@@ -127,7 +127,7 @@ static void handle_link_down(struct director *d, struct worker_entry *worker,
 		worker_entry_is_linked(worker) && worker->peer.link == event->link.peer.link;
 
 	if (is_current_link)
-		worker->peer.link = 0;
+		worker_entry_forget_link(worker);
 	if (is_current_link && worker_entry_is_attached(worker)) {
 		disconnect(d, worker,
 			   event->link.broken ? "its connection broke" : "its connection ended");
@@ -150,7 +150,7 @@ void liveness_handle_link(struct director *d, const struct event *event)
 	if (!event->link.up) {
 		handle_link_down(d, worker, event);
 	} else if (!worker_entry_is_attached(worker) && (worker->is_worker || worker->registered)) {
-		worker->peer = *peer;
+		worker_entry_set_peer(worker, peer);
 		if (d->serving)
 			announce_to_worker(d, worker);
 	}

@@ -65,9 +65,9 @@ bool preassign_claim_slot(struct director *d, struct job_entry *entry)
 void preassign_record_duration(struct worker_entry *worker, uint64_t took_us)
 {
 	if (took_us >= SHORT_JOB_US)
-		worker->short_attempts = 0;
+		worker_entry_forget_short_attempts(worker);
 	else if (worker->short_attempts < worker->slots)
-		worker->short_attempts++;
+		worker_entry_count_short_attempt(worker);
 }
 
 /* The worker's list is newest first. Entries with an uncommitted change are skipped. */
@@ -98,7 +98,7 @@ void preassign_expire(struct director *d, struct worker_entry *worker)
 		leases_schedule_check(d, worker->preassign_progress_us + PREASSIGN_TIMEOUT_US);
 		return;
 	}
-	worker->short_attempts = 0;
+	worker_entry_forget_short_attempts(worker);
 	for (struct job_entry *entry = worker_jobs_first(worker), *next; entry; entry = next) {
 		struct job job;
 

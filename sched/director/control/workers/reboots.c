@@ -43,13 +43,14 @@ static uint32_t count_jobs(const struct worker_entry *worker)
 {
 	const uint32_t count = worker_entry_job_count(worker);
 
-	return count - MIN(count, worker->stuck_count) + worker_entry_has_pinned_jobs(worker);
+	return count - MIN(count, worker->samples.stuck_count) +
+	       worker_entry_has_pinned_jobs(worker);
 }
 
 /* The job that needs it would be refused by one worker after another during the reboot, and fail. */
 static bool has_uncopied_input(const struct director *d, const struct worker_entry *worker)
 {
-	return d->now_us < worker->uncopied_until_us;
+	return d->now_us < worker->sole_results.uncopied_until_us;
 }
 
 enum store_duty reboots_store_duty(const struct director *d, const struct worker_entry *worker)

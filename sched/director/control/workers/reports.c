@@ -348,9 +348,9 @@ void reports_handle(struct director *d, const struct peer *peer, struct bytes bo
 		return;
 	struct worker_entry *worker = worker_table_find(&d->workers, report.node);
 	if (worker)
-		worker->last_contact_us = d->now_us;
+		worker_entry_record_contact(worker, d->now_us);
 	if (worker && report.kind == REPORT_ENDED)
-		worker->stuck_count = 0; /* until its next lease request */
+		worker_entry_forget_stuck_count(worker); /* until its next lease request */
 	if (report.kind == REPORT_IDLE_WORKDIR && report.attempt.step == STEP_OF_QUESTION) {
 		acknowledge(d, peer, report.attempt, false);
 		return;
@@ -377,7 +377,7 @@ void reports_handle(struct director *d, const struct peer *peer, struct bytes bo
 	    (!job_entry_is_committed(entry) || d->batches.unsent_bytes > PENDING_BYTES_MAX))
 		return; /* the worker resends it */
 	if (worker && report.kind == REPORT_STARTED)
-		worker->backoff_ms = 0;
+		worker_entry_reset_backoff_length(worker);
 	if (is_current) {
 		accounting_set_reports(d, &report, 1);
 		handle_current_attempt(d, entry, &report, peer);

@@ -210,8 +210,8 @@ void scheduler_records_add_entries(struct director *d, const char *text)
 		struct worker_entry *node = worker_table_add(&d->workers, record.id);
 
 		if (node && !node->has_node_info) {
-			node->is_scheduler = true;
-			memcpy(node->name, record.name, sizeof(node->name));
+			worker_entry_mark_scheduler(node);
+			worker_entry_set_name(node, record.name);
 		}
 	}
 }

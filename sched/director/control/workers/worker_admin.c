@@ -69,7 +69,7 @@ static void expire_restart_grace(struct director *d, struct worker_entry *worker
 		schedule_check(d, worker->grace_until_us - d->now_us);
 		return;
 	}
-	worker->admin.restart_grace_ms = 0;
+	worker_registry_set_restart_grace(worker, 0);
 	worker_registry_update(d, worker, ON_COMMIT_WORKER_UPDATED);
 }
 
@@ -132,7 +132,7 @@ bool worker_admin_resolve_stale(struct director *d, struct worker_entry *worker)
 		(void)txn_stage_job(d, entry, &job);
 	}
 	if (stale_count == 0)
-		worker->stale_decision = STALE_JOBS_UNDECIDED;
+		worker_entry_decide_stale_jobs(worker, STALE_JOBS_UNDECIDED);
 	else
 		announce_require_reattach(d, worker);
 	return stale_count > 0;

@@ -88,7 +88,7 @@ static uint64_t keep_for_results(struct director *d, struct worker_entry *worker
 	char name[NAME_MAX_LEN + 1];
 
 	worker_entry_name(worker, name);
-	if (worker->logged_absence_us != worker->absence.since_us)
+	if (worker->expiry.logged_absence_us != worker->absence.since_us)
 		outbox_log_event(
 			d->outbox, LOG_LEVEL_WARN, LOG_EVENT_OTHER,
 			log_subject_named(worker->id, name),
@@ -96,7 +96,7 @@ static uint64_t keep_for_results(struct director *d, struct worker_entry *worker
 			"results; jobs that need them wait. Start it, or give them up with "
 			"`witan node remove --force`: name=%s",
 			name);
-	worker->logged_absence_us = worker->absence.since_us;
+	worker->expiry.logged_absence_us = worker->absence.since_us;
 	return RECHECK_US;
 }
 
@@ -128,8 +128,8 @@ uint64_t worker_expiry_check(struct director *d, struct worker_entry *worker)
 		return wall_clock_has_stepped_ahead(d) ? MIN(due_us - now_us, RECHECK_US)
 						       : due_us - now_us;
 	if (window_table_covers(&d->window_table, worker))
-		worker->kept_until_us = d->now_us + AFTER_WINDOW_US;
-	if (d->now_us < worker->kept_until_us)
+		worker->expiry.kept_until_us = d->now_us + AFTER_WINDOW_US;
+	if (d->now_us < worker->expiry.kept_until_us)
 		return RECHECK_US;
 	search_for_results(d, worker);
 	if (worker->has_sole_files)

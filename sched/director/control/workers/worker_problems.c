@@ -171,7 +171,8 @@ static uint64_t expiry_us(const struct director *d, const struct worker_entry *n
 		return 0;
 	const uint64_t keep_s = d->config.worker_expiry_s;
 	const uint64_t after_window_us =
-		node->kept_until_us ? d->wall_us + node->kept_until_us - d->now_us : 0;
+		node->expiry.kept_until_us ? d->wall_us + node->expiry.kept_until_us - d->now_us
+					   : 0;
 	const uint64_t due_us =
 		max_u64(node->absence.since_us + keep_s * SECOND_US, after_window_us);
 
@@ -252,7 +253,8 @@ static bool has_stale_jobs(const struct worker_entry *worker)
 /* After each backoff the worker gets a job again. The entry lasts until that one starts, or none comes. */
 static bool is_refusing(const struct director *d, const struct worker_entry *worker)
 {
-	return worker->backoff_ms > 0 && d->now_us < worker->backoff_until_us + REFUSAL_TRIAL_US;
+	return worker->backoff.length_ms > 0 &&
+	       d->now_us < worker->backoff.until_us + REFUSAL_TRIAL_US;
 }
 
 static void list_session(const struct director *d, const struct worker_entry *worker,
@@ -278,7 +280,7 @@ static void list_session(const struct director *d, const struct worker_entry *wo
 				    "it has connected, but its list of jobs has not been accepted");
 	if (worker_entry_is_attached(worker) && is_refusing(d, worker))
 		worker_problems_add(list, PROBLEM_WORKER_REFUSING, worker,
-				    worker->shortage ? worker->shortage : "");
+				    worker->backoff.shortage ? worker->backoff.shortage : "");
 }
 
 void worker_problems_list_sessions(const struct director *d, struct problem_list *list)

@@ -9,6 +9,21 @@
 #include "sched/shared/job/records/state_key.h"
 #include "sched/shared/job/records/worker_record.h"
 
+void worker_registry_set_time(struct worker_entry *worker, uint64_t registered_us)
+{
+	worker->registered_us = registered_us;
+}
+
+void worker_registry_set_machine_boot(struct worker_entry *worker, const uint8_t machine_boot[16])
+{
+	memcpy(worker->machine_boot, machine_boot, sizeof(worker->machine_boot));
+}
+
+void worker_registry_set_restart_grace(struct worker_entry *worker, uint32_t grace_ms)
+{
+	worker->admin.restart_grace_ms = grace_ms;
+}
+
 void worker_registry_stage(struct director *d, struct worker_entry *worker,
 			   struct pending_batch *batch)
 {
@@ -96,7 +111,7 @@ void worker_registry_apply(struct director *d, struct bytes name, struct bytes v
 		entry->stale = true;
 	worker->registered = true;
 	if (!worker->has_node_info)
-		memcpy(worker->name, record.name, sizeof(worker->name));
+		worker_entry_set_name(worker, record.name);
 	if (worker->pending_writes > 0)
 		return; /* the table holds newer, staged values */
 	worker->registered_us = record.registered_us;
@@ -140,7 +155,7 @@ void worker_registry_batch_done(struct director *d, struct worker_entry *worker,
 	must(worker->pending_writes > 0);
 	worker->pending_writes--;
 	if (!committed)
-		worker->powered_off = false;
+		worker_entry_set_powered_off(worker, false);
 	if (!worker->registered)
 		worker_table_remove_if_unused(&d->workers, worker);
 	else if ((!committed || was_cleared) && worker->pending_writes == 0 &&

@@ -36,3 +36,8 @@ void worker_registry_apply(struct director *d, struct bytes name, struct bytes v
 void worker_registry_batch_done(struct director *d, struct worker_entry *worker, bool committed);
 /* Record whether an attached scheduler runs jobs, if that has changed. */
 void worker_registry_update_role(struct director *d, struct worker_entry *worker);
+
+/* These change what the next write of the record holds. */
+void worker_registry_set_time(struct worker_entry *worker, uint64_t registered_us);
+void worker_registry_set_machine_boot(struct worker_entry *worker, const uint8_t machine_boot[16]);
+void worker_registry_set_restart_grace(struct worker_entry *worker, uint32_t grace_ms);

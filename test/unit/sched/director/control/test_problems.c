@@ -91,7 +91,7 @@ static void states_that_do_not_end_are_overdue(void **state)
 	worker->reboot.state = REBOOT_DRAINING;
 	memcpy(worker->reboot.machine_boot, worker->machine_boot, sizeof(worker->machine_boot));
 	expect_problems(w, "");
-	worker->uncopied_until_us = UINT64_MAX;
+	worker->sole_results.uncopied_until_us = UINT64_MAX;
 	expect_problems(w, "overdue ");
 }
 

@@ -204,7 +204,7 @@ static void received_results_count_only_while_they_exceed_the_free_space(void **
 
 static void the_number_of_attempts_is_limited_on_any_disk(void **state)
 {
-	const struct worker_entry worker = {.id = world_id(1), .spool_free_bytes = UINT64_MAX};
+	const struct worker_entry worker = {.id = world_id(1), .spool.free_bytes = UINT64_MAX};
 	struct result_usage usage = {0};
 	struct full_quotas full = {0};
 
@@ -238,7 +238,7 @@ static bool blocks_packing(const struct worker_entry *worker, bool has_copy)
 
 static void a_draining_worker_packs_no_more_until_the_last_result_is_copied(void **state)
 {
-	struct worker_entry worker = {.id = world_id(1), .spool_max = SPOOL_MAX};
+	struct worker_entry worker = {.id = world_id(1), .spool.max_bytes = SPOOL_MAX};
 
 	(void)state;
 	assert_false(blocks_packing(&worker, false));
@@ -250,7 +250,7 @@ static void a_draining_worker_packs_no_more_until_the_last_result_is_copied(void
 static void inputs_never_count_against_a_dependent(void **state)
 {
 	const struct worker_entry worker = {
-		.id = world_id(1), .spool_max = SPOOL_MAX, .spool_free_bytes = MIB};
+		.id = world_id(1), .spool.max_bytes = SPOOL_MAX, .spool.free_bytes = MIB};
 	struct result_usage usage = {0};
 	struct full_quotas full = {0};
 

@@ -274,7 +274,8 @@ static struct id submit_paused_array(struct world *w, uint32_t count)
 {
 	const struct id array = submit_array(w, count);
 
-	worker_table_find(&w->director[w->leader]->workers, w->worker[0].id)->spool_max = 4 * LARGE;
+	worker_table_find(&w->director[w->leader]->workers, w->worker[0].id)->spool.max_bytes =
+		4 * LARGE;
 	announce_taken(w, array, 0, false);
 	assert_in_range(run_elements(w, array, LARGE), 1, 2);
 	return array;

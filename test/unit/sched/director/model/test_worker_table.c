@@ -112,9 +112,9 @@ static void a_hand_is_free_only_when_nothing_speaks_against_it(void **state)
 	assert_false(worker_entry_has_free_slot(&crew, h));
 	worker_entry_update_member(h, MEMBER_ALIVE, &facts);
 	assert_true(worker_entry_has_free_slot(&crew, h));
-	h->backing_off = true;
+	h->backoff.is_active = true;
 	assert_false(worker_entry_has_free_slot(&crew, h));
-	h->backing_off = false;
+	h->backoff.is_active = false;
 	h->used_slots = 1;
 	assert_false(worker_entry_has_free_slot(&crew, h));
 	h->used_slots = 0;

@@ -13,7 +13,7 @@ static void no_job_is_preassigned_beside_an_exclusive_one(void **state)
 		report_exit(w, SUBMIT(ALICE, .on_lost = ON_LOST_RESTART), 0);
 	const struct job_entry *exclusive = SUBMIT(ALICE, .exclusive = true);
 
-	assert_true(exclusive->worker->plan_state & WORKER_PREASSIGNS);
+	assert_true(exclusive->worker->planned.state & WORKER_PREASSIGNS);
 	assert_int_equal(SUBMIT(BOB, .on_lost = ON_LOST_RESTART)->state, JOB_QUEUED);
 }
 
