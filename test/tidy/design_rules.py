@@ -66,7 +66,6 @@ WORKER_SECOND_WRITERS = {
     REGISTRY: {"absence", "extension", "extension_ms", "extends_own_for_outage", "reboot"},
     f"{WORKER_TABLE}.c": {"allocations"},
     "model/job_index.c": {"allocations"},
-    "rpc/reboots.c": {"reboot"},
 }
 
 

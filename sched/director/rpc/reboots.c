@@ -12,7 +12,6 @@
 #include "sched/director/control/workers/announce.h"
 #include "sched/director/control/workers/launch_tickets.h"
 #include "sched/director/control/workers/reboots.h"
-#include "sched/director/control/workers/worker_registry.h"
 #include "sched/director/rpc/handlers.h"
 #include "sched/director/rpc/paging.h"
 
@@ -168,39 +167,14 @@ static bool check_workers(struct director *d, const struct reboot_request *args,
 	return false;
 }
 
-/* A reboot that is under way keeps its place, and takes the new options. If its machine has booted
- * already, it needs another boot, and so an order with another serial. */
-static void start(struct director *d, struct worker_entry *worker,
-		  const struct reboot_request *args, const struct principal *caller)
-{
-	struct worker_reboot *reboot = &worker->reboot;
-	const bool restarts_again =
-		reboot->state == REBOOT_RESTARTING && reboots_has_booted(worker);
-
-	reboot->request = args->id;
-	reboot->options = args->options;
-	reboot->requested_us = d->wall_us;
-	reboot->author_uid = caller->uid;
-	memcpy(reboot->author_name, principal_is_local(caller) ? caller->account : caller->name,
-	       sizeof(reboot->author_name));
-	memcpy(reboot->machine_boot, worker->machine_boot, sizeof(reboot->machine_boot));
-	if (restarts_again)
-		reboots_stage(d, worker, REBOOT_RESTARTING);
-	else if (reboot_state_is_active(reboot->state))
-		worker_registry_update(d, worker, ON_COMMIT_WORKER_UPDATED);
-	else
-		reboots_stage(d, worker, REBOOT_QUEUED);
-}
-
 /* Returns whether the worker has changed. */
 static bool apply(struct director *d, struct worker_entry *worker,
 		  const struct reboot_request *args, const struct principal *caller)
 {
 	if (args->action == REBOOT_ACTION_START) {
-		start(d, worker, args, caller);
+		reboots_start(d, worker, args, caller);
 	} else if (args->action == REBOOT_ACTION_RESUME && worker->reboot.state == REBOOT_STOPPED) {
-		worker->reboot.request = args->id;
-		reboots_stage(d, worker, REBOOT_QUEUED);
+		reboots_resume(d, worker, args);
 	} else if (args->action == REBOOT_ACTION_CANCEL && is_unfinished(worker)) {
 		reboots_stage(d, worker, REBOOT_CANCELLED);
 	} else {

@@ -18,6 +18,7 @@
 #include "sched/director/control/workers/drains.h"
 #include "sched/director/control/workers/failing_workers.h"
 #include "sched/director/control/workers/leases.h"
+#include "sched/director/control/workers/reboots.h"
 #include "sched/director/control/workers/removals.h"
 #include "sched/director/control/workers/scheduler_records.h"
 #include "sched/director/control/workers/worker_admin.h"
@@ -290,8 +291,8 @@ static void stage_action(struct director *d, struct worker_entry *worker,
 {
 	struct pending_batch *batch = pending_batches_current(&d->batches);
 
-	if (args->action == WORKER_ACTION_ENABLE && worker->reboot.state == REBOOT_FAILED)
-		worker_reboot_move(&worker->reboot, REBOOT_CANCELLED, txn_time(d));
+	if (args->action == WORKER_ACTION_ENABLE)
+		reboots_cancel_if_failed(d, worker);
 	if (removes_record(args->action)) {
 		drains_stage_removal(d, worker, batch);
 		worker_registry_stage_removal(d, worker, batch);

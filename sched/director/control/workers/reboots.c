@@ -17,6 +17,7 @@
 #include "sched/director/control/workers/launch_tickets.h"
 #include "sched/director/control/workers/worker_problems.h"
 #include "sched/director/control/workers/worker_registry.h"
+#include "sched/shared/api/reboots.h"
 #include "sched/shared/proto/messages/reboot_protocol.h"
 
 /* A reboot takes minutes, so polling is soon enough for everything that it waits for. */
@@ -216,6 +217,43 @@ void reboots_stage(struct director *d, struct worker_entry *worker, enum reboot_
 	else if (next == REBOOT_RESTARTING || next == REBOOT_DONE)
 		outbox_log(d->outbox, LOG_LEVEL_INFO, "reboot: name=%s state=%s",
 			   worker_entry_name(worker, name), reboot_state_names[next]);
+}
+
+/* A reboot that is under way keeps its place, and takes the new options. If its machine has booted
+ * already, it needs another boot, and so an order with another serial. */
+void reboots_start(struct director *d, struct worker_entry *worker,
+		   const struct reboot_request *args, const struct principal *caller)
+{
+	struct worker_reboot *reboot = &worker->reboot;
+	const bool restarts_again =
+		reboot->state == REBOOT_RESTARTING && reboots_has_booted(worker);
+
+	reboot->request = args->id;
+	reboot->options = args->options;
+	reboot->requested_us = d->wall_us;
+	reboot->author_uid = caller->uid;
+	memcpy(reboot->author_name, principal_is_local(caller) ? caller->account : caller->name,
+	       sizeof(reboot->author_name));
+	memcpy(reboot->machine_boot, worker->machine_boot, sizeof(reboot->machine_boot));
+	if (restarts_again)
+		reboots_stage(d, worker, REBOOT_RESTARTING);
+	else if (reboot_state_is_active(reboot->state))
+		worker_registry_update(d, worker, ON_COMMIT_WORKER_UPDATED);
+	else
+		reboots_stage(d, worker, REBOOT_QUEUED);
+}
+
+void reboots_resume(struct director *d, struct worker_entry *worker,
+		    const struct reboot_request *args)
+{
+	worker->reboot.request = args->id;
+	reboots_stage(d, worker, REBOOT_QUEUED);
+}
+
+void reboots_cancel_if_failed(struct director *d, struct worker_entry *worker)
+{
+	if (worker->reboot.state == REBOOT_FAILED)
+		worker_reboot_move(&worker->reboot, REBOOT_CANCELLED, txn_time(d));
 }
 
 static void attribute_to_request(const struct director *d, const struct worker_reboot *reboot,

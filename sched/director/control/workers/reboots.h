@@ -10,7 +10,9 @@
 #include "sched/director/model/worker_table.h"
 
 struct director;
+struct principal;
 struct problem_list;
+struct reboot_request;
 
 extern const struct director_module reboots_module;
 
@@ -22,6 +24,14 @@ void reboots_list_problems(const struct director *d, struct problem_list *list);
 
 /* Change the state, and stage the worker's record. */
 void reboots_stage(struct director *d, struct worker_entry *worker, enum reboot_state next);
+/* Make the worker part of a request, and stage its record. */
+void reboots_start(struct director *d, struct worker_entry *worker,
+		   const struct reboot_request *args, const struct principal *caller);
+/* The same for a worker whose reboot was stopped. It keeps its options. */
+void reboots_resume(struct director *d, struct worker_entry *worker,
+		    const struct reboot_request *args);
+/* The caller stages the worker's record. */
+void reboots_cancel_if_failed(struct director *d, struct worker_entry *worker);
 /* Whether its machine has booted since the request. */
 bool reboots_has_booted(const struct worker_entry *worker);
 enum store_duty reboots_store_duty(const struct director *d, const struct worker_entry *worker);
