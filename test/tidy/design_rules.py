@@ -28,7 +28,7 @@ WORDING = {
     "cli/slurm/cluster.c": {"""strstr(slurm_copy(response->error), "job's token")"""},
     "cli/slurm/listings/array_rest.c": {'strcmp(out->reason, "None")'},
     "sched/director/control/jobs/image_pin.c": {'bytes_has_prefix(message, BYTES("witan: "))'},
-    "sched/director/model/worker_table.c": {"strstr(worker->self_test_detail, SELF_TEST_NO_ACCOUNTS)"},
+    "sched/director/model/worker_status.c": {"strstr(worker->self_test_detail, SELF_TEST_NO_ACCOUNTS)"},
     "sched/director/rpc/explain.c": {'text_has_prefix(reason, "waits ")', 'strstr(job->reason, "stopped: ")'},
 }
 
