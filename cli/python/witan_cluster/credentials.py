@@ -1,4 +1,7 @@
-"""Recognizes the credentials that an upload leaves out unless they are named, as sched/worker/os/credential_files.c does."""
+"""Recognizes the credentials that an upload leaves out unless they are named.
+
+sched/worker/os/credential_files.c does the same.
+"""
 from __future__ import annotations
 
 import codecs

@@ -1,8 +1,8 @@
 """Joins the archives of elements, steps and tasks so that no file replaces another.
 
-The result is that of the API's own merge (sched/shared/proto/results/result_merger.h), which needs all archives to be in the
-cluster at once. The first archive that has written a name keeps it. A later archive's file is left out if it is the
-same, and otherwise gets a suffix that names its origin. That archive's links to the file follow it.
+The result is that of the API's own merge (sched/shared/proto/results/result_merger.h), which needs all archives to be
+in the cluster at once. The first archive that has written a name keeps it. A later archive's file is left out if it
+is the same, and otherwise gets a suffix that names its origin. That archive's links to the file follow it.
 """
 from __future__ import annotations
 

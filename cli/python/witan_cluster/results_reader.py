@@ -1,7 +1,8 @@
 """Reads a tar archive of results.
 
 tarfile needs longer for the headers of a small file than the CLI needs to store that file. So the usual ones of
-sched/shared/proto/files/tar_header.c are decoded here, with the same result. All others, and all errors, are left to tarfile.
+sched/shared/proto/files/tar_header.c are decoded here, with the same result. All others, and all errors, are left to
+tarfile.
 """
 from __future__ import annotations
 

@@ -124,8 +124,10 @@ static int terminate_child(sighandler_t on_term, uint32_t grace_ms)
 	const sighandler_t saved = signal(SIGTERM, on_term);
 	const pid_t pid = process_fork((struct fork_options){.group = PROCESS_OWN_GROUP});
 
-	while (pid == 0)
+	if (pid == 0) {
 		pause();
+		_exit(0);
+	}
 	signal(SIGTERM, saved);
 	assert_false(process_exits_within(pid, 5));
 	return process_exit_code(process_terminate_group(pid, grace_ms));
